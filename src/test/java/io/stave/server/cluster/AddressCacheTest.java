@@ -22,16 +22,16 @@ class AddressCacheTest {
     }
 
     @Test
-    void namesAreCachedForOneSecond() throws Exception {
+    void dnsLookupsAreCachedForOneSecond() throws Exception {
         assertEquals("1 1", policy("-Dunrelated=1"));
     }
 
     @Test
-    void operatorSettingIsKept() throws Exception {
+    void dnsCacheTtlSetByTheOperatorIsKept() throws Exception {
         assertEquals("77 1", policy("-Dsun.net.inetaddr.ttl=77"));
     }
 
-    /** Prints the policy that the JVM applies. */
+    /** Prints the DNS cache TTLs that the JVM applies. */
     static final class Policy {
 
         private Policy() {}

@@ -42,7 +42,7 @@ class AdmissionTest {
     private static ClusterService node;
 
     @BeforeAll
-    static void found() throws Exception {
+    static void createCluster() throws Exception {
         Path data = directory.resolve("data"); // a node also keeps a file next to it
         invitation = Invitation.parse(ClusterBootstrap.create(data, "127.0.0.1:" + NetworkTest.freePort()));
         node = ClusterService.open(data, Map.of());
@@ -54,10 +54,12 @@ class AdmissionTest {
     }
 
     /** Sends a request as the holder of an invitation, who can therefore authenticate the server. */
-    private static Struct ask(String what, Struct fields) throws Exception {
+    private static Struct send(String requestName, Struct fields) throws Exception {
         Endpoint member = invitation.member().getEndpoint();
-        try (PeerNetwork stranger = new PeerNetwork(null, invitation.forClient())) {
-            return new ControlPlane(stranger).ask(member, what, fields).get(1, TimeUnit.MINUTES);
+        try (PeerNetwork unauthenticated = new PeerNetwork(null, invitation.forClient())) {
+            return new ControlPlane(unauthenticated)
+                    .ask(member, requestName, fields)
+                    .get(1, TimeUnit.MINUTES);
         }
     }
 
@@ -67,53 +69,53 @@ class AdmissionTest {
                 Fields.of("secret", Base64.getEncoder().encodeToString(secret)));
     }
 
-    private static ServiceException refusal(String what, Struct fields) {
-        ExecutionException failure = assertThrows(ExecutionException.class, () -> ask(what, fields));
+    private static ServiceException rejection(String requestName, Struct fields) {
+        ExecutionException failure = assertThrows(ExecutionException.class, () -> send(requestName, fields));
         return assertInstanceOf(ServiceException.class, failure.getCause());
     }
 
     @Test
-    void clusterKeyRequiresAValidSecret() throws Exception {
+    void joinRequestWithAnInvalidSecretIsRejected() throws Exception {
         byte[] good = invitation.secret();
-        assertFalse(Fields.text(ask(ControlPlane.JOIN, secret(good)), "key").isEmpty());
+        assertFalse(Fields.text(send(ControlPlane.JOIN, secret(good)), "key").isEmpty());
         byte[] wrong = good.clone();
         wrong[wrong.length - 1]++;
         for (Struct request : List.of(
                 secret(wrong),
                 secret(new byte[0]),
                 Fields.concat(FeatureVersions.encode(FeatureVersions.LATEST), Fields.of()))) {
-            String why = String.valueOf(refusal(ControlPlane.JOIN, request).getMessage());
+            String why = String.valueOf(rejection(ControlPlane.JOIN, request).getMessage());
             assertTrue(why.contains("the secret does not belong to this cluster"), why);
         }
     }
 
-    /** An operator who believed that might shut down a voter. */
+    /** An operator who trusted such a report might shut down a voter. */
     @Test
-    void joiningNodeDoesNotReportOthersAsRemoved() throws Exception {
-        String founder = "127.0.0.1:" + NetworkTest.freePort();
-        String secret = ClusterBootstrap.create(directory.resolve("founder"), founder);
+    void joiningNodeDoesNotReportExistingMembersAsRemoved() throws Exception {
+        String firstNode = "127.0.0.1:" + NetworkTest.freePort();
+        String secret = ClusterBootstrap.create(directory.resolve("founder"), firstNode);
         Path joining = directory.resolve("joining");
         try (ClusterService unused = ClusterService.open(directory.resolve("founder"), Map.of())) {
             ClusterBootstrap.join(joining, secret, "127.0.0.1:" + NetworkTest.freePort());
             try (ClusterClient client = new ClusterClient(joining)) {
                 TestNodes.until(() -> client.hasLeft("127.0.0.1:1"));
-                assertFalse(client.hasLeft(founder));
+                assertFalse(client.hasLeft(firstNode));
             }
         }
         try (ClusterService alone = ClusterService.open(joining, Map.of());
                 ClusterClient client = new ClusterClient(joining)) {
-            assertEquals(1, alone.members().size(), "it knows of itself alone");
-            assertFalse(client.hasLeft(founder));
+            assertEquals(1, alone.members().size(), "the joining node knows only itself");
+            assertFalse(client.hasLeft(firstNode));
         }
     }
 
     /** Simulates a node that was killed after being admitted but before recording it. */
     @Test
-    void nodeRemovedWhileJoiningStaysOut() throws Exception {
+    void nodeRemovedWhileJoiningIsNotReadmittedAfterRestart() throws Exception {
         Path first = directory.resolve("first");
         Path second = directory.resolve("second");
         String secret = ClusterBootstrap.create(first, "127.0.0.1:" + NetworkTest.freePort());
-        try (ClusterService founder = ClusterService.open(first, Map.of());
+        try (ClusterService firstNode = ClusterService.open(first, Map.of());
                 ClusterClient client = new ClusterClient(first)) {
             ClusterBootstrap.join(second, secret, "127.0.0.1:" + NetworkTest.freePort());
             NodeFile joining = NodeFile.read(NodeDirectory.of(second));
@@ -125,7 +127,7 @@ class AdmissionTest {
             try (ClusterService other = ClusterService.open(second, Map.of())) {
                 TestNodes.until(() ->
                         other.health().ready() || other.health().problems().contains(NodeFile.State.REMOVED.reason()));
-                assertEquals(1, founder.member().members().size());
+                assertEquals(1, firstNode.member().members().size());
             }
         }
     }
@@ -140,13 +142,13 @@ class AdmissionTest {
 
     /** The connection must be closed: an error response would mean that the request reached its handler. */
     @Test
-    void peerWithoutCertificateCanOnlyJoin() {
+    void peerWithoutCertificateCannotSendAdminRequests() {
         for (String request : List.of(
                 MembershipProtocol.REMOVE.name(),
                 StateProtocol.STATE.name(),
                 RecoveryProtocol.RECOVER.name(),
                 HandOffProtocol.LIST.name())) {
-            assertNotNull(refusal(request, secret(invitation.secret())).getCause(), request);
+            assertNotNull(rejection(request, secret(invitation.secret())).getCause(), request);
         }
         assertEquals(1, node.members().size());
     }

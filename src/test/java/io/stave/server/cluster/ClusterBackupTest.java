@@ -97,13 +97,13 @@ class ClusterBackupTest {
                 .result();
     }
 
-    private void divide(int count) {
+    private void splitInto(int count) {
         try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
-            TestNodes.insist(() -> client.split(count));
+            TestNodes.retryUntilAccepted(() -> client.split(count));
         } catch (IOException e) {
             throw new AssertionError(e);
         }
-        until(() -> isDivided(nodes.get(0), count));
+        until(() -> isSplit(nodes.get(0), count));
     }
 
     private static String name(ClusterService node) {
@@ -114,7 +114,7 @@ class ClusterBackupTest {
         return service.count(Namespace.DEFAULT, Consistency.QUORUM).join();
     }
 
-    private static List<Long> sums(KeyValueService service) {
+    private static List<Long> counterValues(KeyValueService service) {
         List<Long> sums = new ArrayList<>();
         for (int i = 0; i < COUNTERS; i++) {
             Value sum = service.get(key("counter" + i), Consistency.QUORUM).join();
@@ -135,19 +135,19 @@ class ClusterBackupTest {
         return all;
     }
 
-    private static boolean isDivided(ClusterService node, int count) {
+    private static boolean isSplit(ClusterService node, int count) {
         List<Part> parts = node.shards().map().shards();
         return parts.size() == count && parts.stream().allMatch(part -> part.parent() == 0 && part.into() == 0);
     }
 
-    private io.stave.server.backup.BackupCreator.Result back(int node, ProgressCallback progress) {
+    private io.stave.server.backup.BackupCreator.Result backUpFrom(int node, ProgressCallback progress) {
         try (Repository repository = Repository.open(directory.resolve("target").toString(), true)) {
             return nodes.get(node).backUp(repository, SERVER, Duration.ZERO, progress);
         }
     }
 
     /** Restores a backup as a standalone server: first with an interruption, then to completion. */
-    private StandaloneService serve(String id) throws IOException {
+    private StandaloneService restoreAsServer(String id) throws IOException {
         Path data = directory.resolve("restored-" + id);
         try (Repository repository = Repository.open(directory.resolve("target").toString(), false)) {
             assertEquals(Map.of(), BackupVerifier.run(repository, List.of(id), QUIET));
@@ -175,15 +175,15 @@ class ClusterBackupTest {
     }
 
     /** Increments counters on all nodes until stopped, and returns the final values. */
-    private List<CompletableFuture<Long>> count(AtomicBoolean over) {
+    private List<CompletableFuture<Long>> count(AtomicBoolean stop) {
         List<CompletableFuture<Long>> clients = new ArrayList<>();
         for (int i = 0; i < COUNTERS; i++) {
             NamespacedKey counter = key("counter" + i);
             KeyValueService node = nodes.get(i % nodes.size());
             clients.add(CompletableFuture.supplyAsync(() -> {
                 long sum = 0;
-                while (!over.get()) {
-                    sum = TestNodes.once(node, new Add(counter, 1));
+                while (!stop.get()) {
+                    sum = TestNodes.runOnce(node, new Add(counter, 1));
                 }
                 return sum;
             }));
@@ -193,7 +193,7 @@ class ClusterBackupTest {
 
     @Test
     @Tag("long")
-    void backupIsCompleteAndRestoresAsServerOrCluster() throws Exception {
+    void onlineClusterBackupRestoresAsStandaloneServerOrCluster() throws Exception {
         byte[] value = new byte[2 * Value.CHUNK_LENGTH + 5];
         new Random(1).nextBytes(value);
         upload(nodes.get(0), key("long"), value);
@@ -206,35 +206,39 @@ class ClusterBackupTest {
                 .execute(new ServiceTransaction(puts, List.of(), false, null), Consistency.QUORUM)
                 .join()
                 .applied());
-        divide(1);
-        AtomicBoolean over = new AtomicBoolean();
-        List<CompletableFuture<Long>> clients = count(over);
+        splitInto(1);
+        AtomicBoolean stop = new AtomicBoolean();
+        List<CompletableFuture<Long>> clients = count(stop);
         until(() -> count(nodes.get(0)) == ALL);
         List<List<Long>> acknowledged = new ArrayList<>();
         List<String> backups = new ArrayList<>();
-        CompletableFuture<Void> dividing = CompletableFuture.runAsync(() -> divide(2));
+        CompletableFuture<Void> splitting = CompletableFuture.runAsync(() -> splitInto(2));
         do {
-            acknowledged.add(sums(nodes.get(0)));
-            backups.add(back(1, QUIET).id());
-        } while (!dividing.isDone());
-        dividing.join();
-        over.set(true);
+            acknowledged.add(counterValues(nodes.get(0)));
+            backups.add(backUpFrom(1, QUIET).id());
+        } while (!splitting.isDone());
+        splitting.join();
+        stop.set(true);
         List<Long> last = clients.stream().map(CompletableFuture::join).toList();
         for (int backup = 0; backup < backups.size(); backup++) {
-            try (StandaloneService server = serve(backups.get(backup))) {
+            try (StandaloneService server = restoreAsServer(backups.get(backup))) {
                 assertEquals(ALL, count(server));
-                List<Long> sums = sums(server);
+                List<Long> sums = counterValues(server);
                 for (int i = 0; i < COUNTERS; i++) {
                     assertTrue(sums.get(i) >= acknowledged.get(backup).get(i), "an acknowledged write is lost");
-                    assertTrue(sums.get(i) <= last.get(i), "a write is made up");
+                    assertTrue(sums.get(i) <= last.get(i), "the backup contains a write that never happened");
                 }
             }
         }
-        String whole = whileANodeStops();
-        try (StandaloneService server = serve(whole)) {
-            assertEquals(last, sums(server));
+        String whole = backUpWhileANodeStops();
+        try (StandaloneService server = restoreAsServer(whole)) {
+            assertEquals(last, counterValues(server));
             Value found = server.get(key("key7"), Consistency.QUORUM).join();
-            assertEquals(expiry + 7, found.expiry(), 30_000.0, "the time of the log stops while a write waits");
+            assertEquals(
+                    expiry + 7,
+                    found.expiry(),
+                    30_000.0,
+                    "expiry may shift because log time pauses for pending writes");
             assertEquals("a/b", found.contentType());
             assertArrayEquals(value, read(server, "long"));
         }
@@ -253,10 +257,10 @@ class ClusterBackupTest {
     }
 
     /** Runs a backup while one of the participating nodes stops, and returns its name. */
-    private String whileANodeStops() throws IOException {
-        var unused = back(1, QUIET); // The last one may predate the split.
-        io.stave.server.backup.BackupCreator.Result before = back(1, QUIET);
-        assertTrue(before.bytes() < before.backup().bytes() / 2, "only what is new is stored");
+    private String backUpWhileANodeStops() throws IOException {
+        var unused = backUpFrom(1, QUIET); // The last one may predate the split.
+        io.stave.server.backup.BackupCreator.Result before = backUpFrom(1, QUIET);
+        assertTrue(before.bytes() < before.backup().bytes() / 2, "the backup should be incremental");
         String first = name(nodes.get(0)); // It may have stored everything, if its peers had no replica at first.
         String stopped = before.backup().shards().stream()
                 .map(StoredShard::node)
@@ -266,8 +270,8 @@ class ClusterBackupTest {
                 .filter(node -> name(node).equals(stopped))
                 .findFirst()
                 .orElseThrow();
-        int asking = stopping == nodes.get(0) ? 1 : 0;
-        io.stave.server.backup.BackupCreator.Result result = back(asking, (done, total) -> {
+        int coordinator = stopping == nodes.get(0) ? 1 : 0;
+        io.stave.server.backup.BackupCreator.Result result = backUpFrom(coordinator, (done, total) -> {
             if (nodes.remove(stopping)) {
                 stopping.close();
             }

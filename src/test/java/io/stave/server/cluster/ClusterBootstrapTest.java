@@ -18,7 +18,7 @@ class ClusterBootstrapTest {
 
     /** Simulates a replaced or unmounted disk. */
     @Test
-    void standaloneServerDoesNotStartWhereANodeLostItsData() throws Exception {
+    void standaloneServerRefusesToStartInAWipedClusterNodeDirectory() throws Exception {
         Path data = directory.resolve("data");
         assertDoesNotThrow(() -> NodeDirectory.requireNoLostNode(data));
         String invitation = ClusterBootstrap.create(data, "127.0.0.1:" + NetworkTest.freePort());
@@ -29,7 +29,7 @@ class ClusterBootstrapTest {
         String address = invitation.substring(0, invitation.indexOf('/'));
         assertTrue(refusal.getMessage().contains(address), refusal.getMessage());
         restore(data);
-        assertDoesNotThrow(() -> NodeDirectory.requireNoLostNode(data), "it has data of its own");
+        assertDoesNotThrow(() -> NodeDirectory.requireNoLostNode(data), "the directory contains a restored store");
     }
 
     private static void restore(Path data) throws IOException {

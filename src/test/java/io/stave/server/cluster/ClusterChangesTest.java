@@ -44,7 +44,7 @@ class ClusterChangesTest extends TestNodes {
 
     private static final long TIMEOUT_NANOS = 60_000_000_000L;
 
-    private CompletableFuture<ChangedKeys> ask(int node, String prefix, @Nullable String after, int wait) {
+    private CompletableFuture<ChangedKeys> poll(int node, String prefix, @Nullable String after, int wait) {
         return nodes.get(node).changes(new Query(Namespace.DEFAULT, prefix.getBytes(US_ASCII), after, 3, wait));
     }
 
@@ -53,7 +53,7 @@ class ClusterChangesTest extends TestNodes {
         String cursor = after;
         ChangedKeys found;
         do {
-            found = ask(node, prefix, cursor, 0).join();
+            found = poll(node, prefix, cursor, 0).join();
             cursor = found.cursor();
             for (ChangedKey change : found.changes()) {
                 Long before = into.put(
@@ -76,18 +76,18 @@ class ClusterChangesTest extends TestNodes {
     }
 
     private long put(int node, String key) {
-        return resultOnce(nodes.get(node), new Put(key(key), new byte[1])).version();
+        return executeOnce(nodes.get(node), new Put(key(key), new byte[1])).version();
     }
 
     private long delete(int node, String key) {
-        return resultOnce(nodes.get(node), new Delete(key(key))).version();
+        return executeOnce(nodes.get(node), new Delete(key(key))).version();
     }
 
-    private void awaitForms() {
+    private void awaitChangeFeedSupport() {
         until(() -> {
             try {
                 return IntStream.range(0, nodes.size())
-                        .allMatch(node -> ask(node, "", null, 0).join() != null);
+                        .allMatch(node -> poll(node, "", null, 0).join() != null);
             } catch (CompletionException e) {
                 return false;
             }
@@ -95,14 +95,14 @@ class ClusterChangesTest extends TestNodes {
     }
 
     @Test
-    void cursorIsValidOnAnyNodeAfterRestartsAndSplits() throws Exception {
+    void changeFeedCursorIsValidOnAnyNodeAfterRestartsAndSplits() throws Exception {
         grow(3);
-        awaitForms();
+        awaitChangeFeedSupport();
         for (int i = 0; i < 20; i++) {
             put(i % 3, "old" + i);
         }
-        String first = ask(0, "", null, 0).join().cursor();
-        CompletableFuture<ChangedKeys> waiting = ask(1, "new", first, WAIT_MILLIS);
+        String first = poll(0, "", null, 0).join().cursor();
+        CompletableFuture<ChangedKeys> waiting = poll(1, "new", first, WAIT_MILLIS);
         assertFalse(waiting.isDone());
         Map<String, Long> expected = new TreeMap<>();
         expected.put("new", put(2, "new"));
@@ -119,8 +119,8 @@ class ClusterChangesTest extends TestNodes {
         until(1, "", first, expected);
 
         String second = follow(0, "", first, new TreeMap<>());
-        waiting = ask(0, "later", second, WAIT_MILLIS);
-        divide(2);
+        waiting = poll(0, "later", second, WAIT_MILLIS);
+        splitInto(2);
         for (int i = 0; i < 20; i++) {
             expected.put("key" + i, put(i % 3, "key" + i));
         }
@@ -140,15 +140,15 @@ class ClusterChangesTest extends TestNodes {
     }
 
     @Test
-    void pollHasEveryAcknowledgedWriteOrReportsItsLag() throws Exception {
-        beginAnew();
+    void changeFeedPollReturnsAllAcknowledgedWritesOrReportsLag() throws Exception {
+        useFreshCluster();
         grow(3);
-        awaitForms();
-        String cursor = ask(0, "", null, 0).join().cursor();
+        awaitChangeFeedSupport();
+        String cursor = poll(0, "", null, 0).join().cursor();
         int confirmed = 0;
         for (int i = 0; confirmed < 30; i++) {
             long version = put(i % 3, "polled" + i);
-            ChangedKeys page = ask((i + i / 3) % 3, "polled" + i, cursor, 0).join();
+            ChangedKeys page = poll((i + i / 3) % 3, "polled" + i, cursor, 0).join();
             if (page.lagMillis() == 0 && !page.more()) {
                 assertEquals(
                         List.of(version),
@@ -161,17 +161,18 @@ class ClusterChangesTest extends TestNodes {
         nodes.remove(2).close();
         nodes.remove(1).close();
         String last = cursor;
-        until(() -> ask(0, "", last, 0).join().lagMillis() > 0);
-        assertTrue(ask(0, "silent", last, 300).join().lagMillis() >= 300);
+        until(() -> poll(0, "", last, 0).join().lagMillis() > 0);
+        assertTrue(poll(0, "silent", last, 300).join().lagMillis() >= 300);
         nodes.add(open(1));
-        until(() -> ask(0, "", last, 0).join().lagMillis() == 0);
+        until(() -> poll(0, "", last, 0).join().lagMillis() == 0);
     }
 
     @Test
-    void standaloneCursorStaysValidInACluster(@TempDir Path temporary) throws Exception {
-        Path alone = Files.createDirectory(temporary.resolve("data")); // A node writes a file next to it.
+    void changeFeedCursorStaysValidWhenAServerBecomesACluster(@TempDir Path temporary) throws Exception {
+        Path standalone = Files.createDirectory(temporary.resolve("data")); // A node writes a file next to it.
         String cursor;
-        try (StandaloneService server = StandaloneService.open(alone.resolve("store"), Durability.SYNC, Map.of())) {
+        try (StandaloneService server =
+                StandaloneService.open(standalone.resolve("store"), Durability.SYNC, Map.of())) {
             write(server, new Put(key("before"), new byte[1]));
             write(server, new Put(key("gone"), new byte[1]));
             cursor = server.changes(new Query(Namespace.DEFAULT, new byte[0], null, 1, 0))
@@ -180,8 +181,8 @@ class ClusterChangesTest extends TestNodes {
             write(server, new Delete(key("gone")));
             write(server, new Put(key("new"), new byte[1]));
         }
-        String unused = ClusterBootstrap.create(alone, "127.0.0.1:" + NetworkTest.freePort());
-        try (ClusterService cluster = ClusterService.open(alone, Map.of())) {
+        String unused = ClusterBootstrap.create(standalone, "127.0.0.1:" + NetworkTest.freePort());
+        try (ClusterService cluster = ClusterService.open(standalone, Map.of())) {
             List<String> found = new ArrayList<>();
             until(() -> {
                 try {
@@ -207,11 +208,11 @@ class ClusterChangesTest extends TestNodes {
     }
 
     @Test
-    void cursorOfAnotherStoreIsRejected() {
-        awaitForms();
+    void changeFeedCursorFromAnotherStoreIsRejected() {
+        awaitChangeFeedSupport();
         String cursor = FeedPosition.of(4711, 5).encode();
         CompletionException refusal = assertThrows(
-                CompletionException.class, () -> ask(0, "", cursor, 0).join());
+                CompletionException.class, () -> poll(0, "", cursor, 0).join());
         assertInstanceOf(ChangesLostException.class, refusal.getCause());
     }
 }

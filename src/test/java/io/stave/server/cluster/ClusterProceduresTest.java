@@ -42,7 +42,7 @@ class ClusterProceduresTest {
     private static int requests;
 
     @BeforeAll
-    static void found() throws Exception {
+    static void createCluster() throws Exception {
         String invitation = ClusterBootstrap.create(directory.resolve("node0"), "127.0.0.1:" + NetworkTest.freePort());
         for (int i = 0; i < 3; i++) {
             Path data = directory.resolve("node" + i);
@@ -76,7 +76,7 @@ class ClusterProceduresTest {
 
         /** A new leader does not know the procedure locks of its predecessor. */
         @Test
-        void incrementsApplyExactlyOnceAcrossLeaderChanges() {
+        void scriptIncrementsApplyAtMostOnceAcrossLeaderChanges() {
             NamespacedKey counter = NamespacedKey.of(Namespace.DEFAULT, "{lead}counter".getBytes(UTF_8));
             Call call = ProcedureContract.call(List.of(counter), data -> {
                 Value value = data.execute(List.of(new Get(counter))).result().value();
@@ -93,7 +93,7 @@ class ClusterProceduresTest {
                             .transferLeadership(com.alipay.sofa.jraft.entity.PeerId.ANY_PEER, "the test wants it"));
                 }
             }
-            long sure = all.stream()
+            long acknowledged = all.stream()
                     .filter(answer ->
                             answer.handle((found, failure) -> failure == null).join())
                     .map(answer -> new String(answer.join().get(0), UTF_8))
@@ -101,13 +101,14 @@ class ClusterProceduresTest {
                     .count();
             Value last = next().get(counter, Consistency.QUORUM).join();
             long counted = Long.parseLong(new String(last.bytes(), UTF_8));
-            assertTrue(sure <= counted && counted <= 300, sure + " are sure, " + counted + " counted");
+            assertTrue(
+                    acknowledged <= counted && counted <= 300, acknowledged + " acknowledged, " + counted + " counted");
             assertEquals(
-                    sure,
+                    acknowledged,
                     all.stream()
                             .filter(answer -> !answer.isCompletedExceptionally())
                             .count(),
-                    "two got the same number");
+                    "two calls returned the same counter value");
         }
     }
 
@@ -115,9 +116,9 @@ class ClusterProceduresTest {
     @Order(2)
     class SeveralShards extends ProcedureContract {
         @BeforeAll
-        static void divide() throws IOException {
+        static void splitInto() throws IOException {
             try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
-                TestNodes.insist(() -> client.split(3));
+                TestNodes.retryUntilAccepted(() -> client.split(3));
             }
             TestNodes.awaitShards(NODES, 3);
         }

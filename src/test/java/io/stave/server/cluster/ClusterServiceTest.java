@@ -34,7 +34,7 @@ class ClusterServiceTest {
     private static int requests;
 
     @BeforeAll
-    static void found() throws Exception {
+    static void createCluster() throws Exception {
         invitation = ClusterBootstrap.create(directory.resolve("node0"), "127.0.0.1:" + NetworkTest.freePort());
         NODES.add(ClusterService.open(directory.resolve("node0"), Map.of()));
         TestNodes.until(() -> hasHashes(0));
@@ -94,9 +94,9 @@ class ClusterServiceTest {
     @Order(3)
     class SeveralShards extends Contract {
         @BeforeAll
-        static void divide() throws IOException {
+        static void splitInto() throws IOException {
             try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
-                TestNodes.insist(() -> client.split(3));
+                TestNodes.retryUntilAccepted(() -> client.split(3));
             }
             TestNodes.awaitShards(NODES, 3);
         }

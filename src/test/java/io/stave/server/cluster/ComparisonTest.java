@@ -26,7 +26,7 @@ class ComparisonTest {
 
     private final ReplicaDigestCheck comparison = new ReplicaDigestCheck();
 
-    private boolean judge(Result a, Result b, Result c) {
+    private boolean evaluate(Result a, Result b, Result c) {
         return comparison.evaluate(Map.of(A, a, B, b, C, c), 1);
     }
 
@@ -35,32 +35,32 @@ class ComparisonTest {
     }
 
     @Test
-    void replicaThatDiffersFromTheMajorityIsFlagged() {
-        assertTrue(judge(at(7, "x"), at(7, "y"), at(7, "x")));
+    void replicaWhoseDigestDiffersFromTheMajorityIsFlagged() {
+        assertTrue(evaluate(at(7, "x"), at(7, "y"), at(7, "x")));
         assertEquals(Data.EQUAL, comparison.verdict(A).data());
         assertEquals(Data.DIFFERENT, comparison.verdict(B).data());
         assertEquals(0, comparison.equalSince());
     }
 
     @Test
-    void digestsAtDifferentIndexesAreNotCompared() {
-        assertTrue(judge(at(7, "x"), at(7, "x"), at(7, "x")));
+    void replicaDigestsAtDifferentLogIndexesAreNotCompared() {
+        assertTrue(evaluate(at(7, "x"), at(7, "x"), at(7, "x")));
         assertEquals(1, comparison.equalSince());
-        assertFalse(judge(at(9, "z"), at(7, "x"), at(7, "x")), "two have not answered yet");
-        assertTrue(judge(at(9, "z"), at(7, "x"), at(9, "z")));
-        assertEquals(Data.EQUAL, comparison.verdict(B).data(), "as it was at the entry before");
-        assertTrue(judge(at(9, "z"), at(9, ""), at(9, "z")), "one could not compute a digest");
+        assertFalse(evaluate(at(9, "z"), at(7, "x"), at(7, "x")), "two replicas have not responded yet");
+        assertTrue(evaluate(at(9, "z"), at(7, "x"), at(9, "z")));
+        assertEquals(Data.EQUAL, comparison.verdict(B).data(), "the result for the previous index still applies");
+        assertTrue(evaluate(at(9, "z"), at(9, ""), at(9, "z")), "one replica could not compute a digest");
         assertEquals(Data.EQUAL, comparison.verdict(B).data());
     }
 
     @Test
-    void allReplicasAreSuspectWithoutAMajority() {
-        assertFalse(judge(at(7, "x"), at(7, "y"), at(7, "z")));
+    void replicaIsFlaggedIfNoMajorityOfDigestsAgrees() {
+        assertFalse(evaluate(at(7, "x"), at(7, "y"), at(7, "z")));
         assertEquals(Data.DIFFERENT, comparison.verdict(A).data());
     }
 
     @Test
-    void onlyTheDigestRequestIsRecognizedAsOne() {
+    void onlyTheDigestRequestEntryTriggersADigestCheck() {
         byte[] request = TransactionCodec.encode(ReplicaDigestCheck.REQUEST);
         TransactionCodec.stamp(request, 123);
         assertTrue(ReplicaDigestCheck.isRequest(ByteBuffer.wrap(request)));

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 
 class DowngradeTest extends TestNodes {
 
-    private MemberState seen(PeerId member) {
+    private MemberState stateOf(PeerId member) {
         return nodes.get(0).members().stream()
                 .filter(state -> state.node().equals(member.getEndpoint().toString()))
                 .findFirst()
@@ -36,7 +36,7 @@ class DowngradeTest extends TestNodes {
     }
 
     @Test
-    void downgradedNodeIsRefusedUntilItIsUpgraded() throws Exception {
+    void downgradedNodeIsRejectedByPeersUntilItIsUpgradedAgain() throws Exception {
         grow(3);
         until(() -> nodes.get(0).members().stream()
                         .filter(state -> state.participation() == Participation.ACTIVE)
@@ -51,7 +51,7 @@ class DowngradeTest extends TestNodes {
         AtomicInteger appends = new AtomicInteger();
         try (PeerNetwork old = new PeerNetwork(authority.issue(name.getIp()))) {
             ControlPlane control = new ControlPlane(old);
-            control.serve(StateProtocol.STATE.name(), asker -> CompletableFuture.completedFuture(report));
+            control.serve(StateProtocol.STATE.name(), ignored -> CompletableFuture.completedFuture(report));
             PeerServer listener = new PeerServer(old, name.getEndpoint());
             listener.registerProcessor(control);
             listener.registerProcessor(new RpcProcessor<AppendEntriesRequest>() {
@@ -66,17 +66,17 @@ class DowngradeTest extends TestNodes {
                 }
             });
             listener.init(null);
-            until(() -> seen(name).participation() == Participation.REFUSED);
-            assertEquals(1, once(0, new Add(key("count"), 1)));
+            until(() -> stateOf(name).participation() == Participation.REFUSED);
+            assertEquals(1, runOnce(0, new Add(key("count"), 1)));
 
-            assertEquals("0.2.0", seen(name).release());
-            assertFalse(seen(name).answers());
+            assertEquals("0.2.0", stateOf(name).release());
+            assertFalse(stateOf(name).answers());
             assertTrue(
-                    seen(name).problem().contains("feature version 4"),
-                    seen(name).problem());
-            CompletableFuture<Struct> asked =
+                    stateOf(name).problem().contains("feature version 4"),
+                    stateOf(name).problem());
+            CompletableFuture<Struct> response =
                     control.ask(nodes.get(0).member().self().getEndpoint(), StateProtocol.STATE.name(), report);
-            assertTrue(assertThrows(ExecutionException.class, asked::get)
+            assertTrue(assertThrows(ExecutionException.class, response::get)
                     .getMessage()
                     .contains("is refused"));
             assertEquals(0, appends.get());
@@ -84,7 +84,7 @@ class DowngradeTest extends TestNodes {
         }
         nodes.add(open(2));
         awaitReady(nodes);
-        assertEquals(2, once(2, new Add(key("count"), 1)));
-        until(() -> seen(name).participation() == Participation.ACTIVE);
+        assertEquals(2, runOnce(2, new Add(key("count"), 1)));
+        until(() -> stateOf(name).participation() == Participation.ACTIVE);
     }
 }

@@ -16,22 +16,22 @@ import org.junit.jupiter.api.Test;
 class FirstReleaseTest extends TestNodes {
 
     @Test
-    void logCatchesUpWithTheWallClockAndRecordsNoOffset() throws IOException {
+    void logTimeJumpsToTheWallClockWhileAnOldReleaseNodeMayReturn() throws IOException {
         grow(3);
         until(() -> nodes.get(0).shards().home().context().node().forms().has(FeatureVersions.LATEST));
         nodes.remove(2).close();
-        awaitSilence(1);
+        awaitUnreachable(1);
         NamespacedKey agreed = NamespacedKey.clusterRecord("reads");
-        once(0, new Put(agreed, Integer.toString(FeatureVersions.FIRST).getBytes(US_ASCII)));
+        runOnce(0, new Put(agreed, Integer.toString(FeatureVersions.FIRST).getBytes(US_ASCII)));
         nodes.forEach(node -> node.get(agreed, Consistency.QUORUM).join());
         nodes.forEach(ClusterService::close);
 
-        ahead += TimeUnit.HOURS.toMillis(1);
-        long timeOfDay = System.currentTimeMillis() + ahead;
+        wallClockOffsetMillis += TimeUnit.HOURS.toMillis(1);
+        long timeOfDay = System.currentTimeMillis() + wallClockOffsetMillis;
         nodes.set(0, open(0));
         nodes.set(1, open(1));
         until(() -> nodes.stream().allMatch(node -> node.shards().logTime(GroupContext.HOME) >= timeOfDay));
-        once(0, new Put(key("k"), new byte[1]));
+        runOnce(0, new Put(key("k"), new byte[1]));
         assertEquals(0, leader().member().replica().state().behind());
     }
 }

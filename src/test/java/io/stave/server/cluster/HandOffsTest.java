@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Timeout;
 @TestMethodOrder(OrderAnnotation.class)
 class HandOffsTest extends TestNodes {
 
-    private Result one(int node, Command command) {
+    private Result executeAtOne(int node, Command command) {
         return nodes.get(node)
                 .execute(ServiceTransaction.of(command), Consistency.ONE)
                 .join()
@@ -69,43 +69,44 @@ class HandOffsTest extends TestNodes {
         return nodes.get(0).member().replica().time();
     }
 
-    private void growAndAgree(int count) throws IOException {
+    private void growUntilHandOffsAreAccepted(int count) throws IOException {
         grow(count);
         until(() -> nodes.stream().allMatch(ClusterService::acceptsHandOffs));
     }
 
     /** Waits until each node has polled its peers and knows how long they have been unreachable. */
-    private void awaitAnswers() {
+    private void awaitPeersPolled() {
         until(() -> nodes.stream()
                 .allMatch(node ->
                         node.acceptsHandOffs() && node.members().stream().allMatch(MemberState::answers)));
     }
 
     /** Makes all groups appear unreachable for a long time, until the next poll. */
-    private void waitLong() {
-        nanosAhead += TimeUnit.MINUTES.toNanos(1);
+    private void simulateLongOutage() {
+        monotonicOffsetNanos += TimeUnit.MINUTES.toNanos(1);
     }
 
     @Test
-    void writesAcceptedWithoutAMajorityAreDeliveredLater() throws IOException {
-        growAndAgree(2);
+    void writesAcceptedWithoutAQuorumAreReplicatedWhenItReturns() throws IOException {
+        growUntilHandOffsAreAccepted(2);
         run(0, put("changed", "old"));
         run(0, put("deleted", "old"));
         // Entries that the follower has not applied yet would count as newer than its hand-offs.
         assertEquals("old", get(0, "deleted", Consistency.QUORUM));
         nodes.remove(1).close();
-        waitLong();
-        Result taken = one(0, put("changed", "new"));
-        assertEquals(Status.HANDED_OFF, taken.status());
-        assertEquals(1, taken.number());
-        assertEquals(Status.HANDED_OFF, one(0, new Delete(key("deleted"))).status());
+        simulateLongOutage();
+        Result accepted = executeAtOne(0, put("changed", "new"));
+        assertEquals(Status.HANDED_OFF, accepted.status());
+        assertEquals(1, accepted.number());
+        assertEquals(
+                Status.HANDED_OFF, executeAtOne(0, new Delete(key("deleted"))).status());
         Put lock = new Put(key("lock"), new byte[1], null, Value.NEVER, Condition.ABSENT, false);
-        assertThrows(CompletionException.class, () -> one(0, lock), "another node may have given it");
+        assertThrows(CompletionException.class, () -> executeAtOne(0, lock), "another node may have granted the lock");
         assertEquals("new", get(0, "changed", Consistency.ONE));
         nodes.remove(0).close();
-        removedNodesStillShowThem(directory.resolve("node0"));
+        assertRemovedNodeListsHandOffs(directory.resolve("node0"));
         nodes.add(open(0));
-        assertEquals("new", get(0, "changed", Consistency.ONE), "it is on the disk");
+        assertEquals("new", get(0, "changed", Consistency.ONE), "the hand-off should survive the restart");
         assertNull(get(0, "deleted", Consistency.ONE));
         nodes.add(open(1));
         until(() -> store(0).waitingCount() == 0);
@@ -116,19 +117,19 @@ class HandOffsTest extends TestNodes {
 
     /** Log time stood still without a leader, while the isolated node's clock kept running. */
     @Test
-    void writeAfterAFullOutageIsNotOverwritten() throws IOException {
-        growAndAgree(3);
+    void staleHintedHandOffDoesNotOverwriteAWriteMadeAfterAnOutage() throws IOException {
+        growUntilHandOffsAreAccepted(3);
         int refused = store(0).refusedCount();
         run(0, put("k", "first"));
         nodes.remove(2).close();
         nodes.remove(1).close();
-        waitLong();
-        assertEquals(Status.HANDED_OFF, one(0, put("k", "older")).status());
+        simulateLongOutage();
+        assertEquals(Status.HANDED_OFF, executeAtOne(0, put("k", "older")).status());
         nodes.remove(0).close();
         nodes.add(open(1));
         nodes.add(open(2));
         awaitReady(nodes);
-        once(0, put("k", "newer"));
+        runOnce(0, put("k", "newer"));
         ClusterService alone = open(0);
         nodes.add(0, alone);
         until(() -> store(0).waitingCount() == 0);
@@ -136,8 +137,8 @@ class HandOffsTest extends TestNodes {
         assertEquals(refused + 1, store(0).refusedCount());
     }
 
-    private static void removedNodesStillShowThem(Path data) throws IOException {
-        assertNull(ClusterClient.handOffsOfRemoved(data), "it is still a member");
+    private static void assertRemovedNodeListsHandOffs(Path data) throws IOException {
+        assertNull(ClusterClient.handOffsOfRemoved(data), "the node is still a member");
         Path root = NodeDirectory.of(data);
         NodeFile file = NodeFile.read(root);
         file.with(file.members(), NodeFile.State.REMOVED).write(root);
@@ -150,20 +151,20 @@ class HandOffsTest extends TestNodes {
     }
 
     @Test
-    void peerKeepsACopyUntilTheHandOffIsDelivered() throws IOException {
-        growAndAgree(2);
-        Result taken;
+    void peerKeepsACopyOfAHintedHandOffUntilItIsDelivered() throws IOException {
+        growUntilHandOffsAreAccepted(2);
+        Result accepted;
         do { // retry if a leader was just polled or the other node is slow
-            waitLong();
-            taken = one(0, put("copied", "v"));
-        } while (taken.status() != Status.HANDED_OFF || taken.number() != 2);
+            simulateLongOutage();
+            accepted = executeAtOne(0, put("copied", "v"));
+        } while (accepted.status() != Status.HANDED_OFF || accepted.number() != 2);
         until(() -> store(0).waitingCount() == 0 && store(1).waitingCount() == 0);
         assertEquals("v", get(1, "copied", Consistency.QUORUM));
-        assertEquals(Status.DONE, one(0, put("copied", "next")).status(), "a leader is there");
+        assertEquals(Status.DONE, executeAtOne(0, put("copied", "next")).status(), "a leader is reachable");
     }
 
     @Test
-    void laterWriteThroughTheSameNodeSupersedesAHandOff() throws IOException {
+    void laterWriteThroughTheSameNodeDiscardsAPendingHintedHandOff() throws IOException {
         until(() -> nodes.get(0).acceptsHandOffs());
         Item before = store(0).accept("a:1:2", new HandOff(put("k", "kept"), logTime(), 0, 0));
         run(0, put("k", "next"));
@@ -173,10 +174,10 @@ class HandOffsTest extends TestNodes {
         assertEquals("next", get(0, "k", Consistency.ONE));
     }
 
-    /** The cluster has the write, regardless of what happened to earlier hand-offs. */
+    /** The cluster has committed the write, regardless of what happens to earlier hand-offs. */
     @Test
     @Order(Integer.MAX_VALUE) // Earlier hand-offs remain on disk.
-    void supersedingWriteDoesNotWaitForTheLocalDisk() {
+    void quorumWriteSucceedsEvenIfTheHintedHandOffStoreIsClosed() {
         until(() -> nodes.get(0).acceptsHandOffs());
         Item unused = store(0).accept("a:1:2", new HandOff(put("k", "kept"), logTime(), 0, 0));
         CompletableFuture<Outcome> next =
@@ -189,9 +190,9 @@ class HandOffsTest extends TestNodes {
 
     @Test
     @Order(Integer.MAX_VALUE - 1) // The other tests need two nodes.
-    void rejectedHandOffStaysOnItsNode() throws IOException {
-        growAndAgree(3);
-        awaitAnswers();
+    void conflictingHintedHandOffIsKeptUntilTheOperatorResolvesIt() throws IOException {
+        growUntilHandOffsAreAccepted(3);
+        awaitPeersPolled();
         run(0, put("k", "old"));
         NamespacedKey key = key("k");
         nodes.get(2).network().close();
@@ -199,8 +200,8 @@ class HandOffsTest extends TestNodes {
         until(() -> nodes.subList(0, 2).stream()
                 .allMatch(node -> node.members().stream().anyMatch(member -> !member.answers())));
         until(() -> nodes.subList(0, 2).stream().anyMatch(node -> node.member().isLeader()));
-        waitLong();
-        assertEquals(Status.HANDED_OFF, one(2, put("k", "late")).status());
+        simulateLongOutage();
+        assertEquals(Status.HANDED_OFF, executeAtOne(2, put("k", "late")).status());
         assertFalse(nodes.get(0)
                         .execute(ServiceTransaction.of(new Delete(key)), Consistency.QUORUM)
                         .join()
@@ -220,7 +221,7 @@ class HandOffsTest extends TestNodes {
             until(() -> client.members().stream()
                     .anyMatch(member -> member.node().equals(node) && member.refusedHandOffs() == 1));
             assertTrue(client.decide(node, late, true));
-            assertFalse(client.decide(node, late, false), "it is decided");
+            assertFalse(client.decide(node, late, false), "the hand-off is already resolved");
             assertEquals(0, store(2).refusedCount());
         }
         assertEquals("late", get(0, "k", Consistency.QUORUM));
@@ -229,19 +230,19 @@ class HandOffsTest extends TestNodes {
     /** Each hand-off is on two disks, and the node that accepted them is down when a leader returns. */
     @Test
     @Tag("long")
-    void peerDeliversTheHandOffsOfADownNode() throws Exception {
-        beginAnew();
-        growAndAgree(3);
-        ClusterService taker = nodes.remove(2);
-        String name = taker.member().self().toString();
-        taker.close();
+    void peerDeliversItsCopiesOfADownNodesHintedHandOffs() throws Exception {
+        useFreshCluster();
+        growUntilHandOffsAreAccepted(3);
+        ClusterService origin = nodes.remove(2);
+        String name = origin.member().self().toString();
+        origin.close();
         long now = logTime();
-        List<Item> taken = List.of(
+        List<Item> accepted = List.of(
                 Item.of(name, new HandOff(put("a", "late"), now, now, 0)),
                 Item.of(name, new HandOff(put("b", "late"), now, now, 0)));
         run(0, put("b", "next"));
-        awaitSilence(1); // While it counts as alive, its last report of no hand-offs applies.
-        taken.forEach(store(0)::add);
+        awaitUnreachable(1); // While it counts as alive, its last report of no hand-offs applies.
+        accepted.forEach(store(0)::add);
         until(() -> store(0).waitingCount() == 0);
         assertEquals("late", get(0, "a", Consistency.QUORUM));
         assertEquals("next", get(0, "b", Consistency.QUORUM));
@@ -254,26 +255,26 @@ class HandOffsTest extends TestNodes {
         run(0, put("b", "last"));
 
         try (HandOffStore kept = new HandOffStore(NodeContext.handOffs(NodeDirectory.of(directory.resolve("node2"))))) {
-            taken.forEach(kept::add);
+            accepted.forEach(kept::add);
         }
         nodes.add(open(2));
         until(() -> store(0).doneCount() == 0);
         assertEquals(0, store(2).waitingCount());
-        assertEquals(0, store(2).refusedCount(), "somebody has decided about it");
+        assertEquals(0, store(2).refusedCount(), "the operator has already resolved the conflict");
         assertEquals("last", get(2, "b", Consistency.QUORUM));
     }
 
     @Test
     @Tag("long")
-    void unappliedHandOffIsListedOnce() throws Exception {
-        beginAnew();
-        growAndAgree(3);
+    void rejectedHintedHandOffIsListedOnlyOnTheNodeThatAcceptedIt() throws Exception {
+        useFreshCluster();
+        growUntilHandOffsAreAccepted(3);
         long now = logTime();
         run(0, put("k", "next"));
-        ClusterService taker = nodes.remove(2);
-        Item late = Item.of(taker.member().self().toString(), new HandOff(put("k", "late"), now, now, 0));
-        taker.close();
-        awaitSilence(1);
+        ClusterService origin = nodes.remove(2);
+        Item late = Item.of(origin.member().self().toString(), new HandOff(put("k", "late"), now, now, 0));
+        origin.close();
+        awaitUnreachable(1);
         store(0).add(late);
         until(() -> store(0).refusedCount() == 1);
         try (HandOffStore kept = new HandOffStore(NodeContext.handOffs(NodeDirectory.of(directory.resolve("node2"))))) {
@@ -286,17 +287,17 @@ class HandOffsTest extends TestNodes {
 
     @Test
     @Tag("long")
-    void noHandOffIsLostDuringASplit() throws Exception {
-        beginAnew();
-        growAndAgree(2);
+    void noHintedHandOffIsLostDuringAShardSplit() throws Exception {
+        useFreshCluster();
+        growUntilHandOffsAreAccepted(2);
         nodes.remove(1).close();
-        waitLong();
+        simulateLongOutage();
         for (int i = 0; i < 100; i++) {
-            assertEquals(Status.HANDED_OFF, one(0, put("k" + i, "v")).status());
+            assertEquals(Status.HANDED_OFF, executeAtOne(0, put("k" + i, "v")).status());
         }
         nodes.add(open(1));
         until(() -> nodes.get(0).leader() != null);
-        divide(2);
+        splitInto(2);
         until(() -> store(0).waitingCount() == 0);
         for (int i = 0; i < 100; i++) {
             assertEquals("v", get(1, "k" + i, Consistency.QUORUM));

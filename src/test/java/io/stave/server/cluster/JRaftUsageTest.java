@@ -34,42 +34,42 @@ class JRaftUsageTest {
 
     /** Mistakes here would surface only after a power loss, a partitioned leader or a lost disk. */
     @Test
-    void jraftIsConfiguredSafely(@TempDir Path directory) throws Exception {
+    void jraftIsConfiguredForDurableVotesAndLinearizableReads(@TempDir Path directory) throws Exception {
         NodeContext node = NodeContext.of(directory, Runnable::run, NodeHost.of(directory), Map.of(), "");
         GroupContext context = GroupContext.of(1, directory, new PeerId("127.0.0.1", 1), node, () -> {});
         try (Stave store = Stave.open(directory.resolve("log"));
                 PeerNetwork network =
                         new PeerNetwork(CertificateAuthority.create().issue("127.0.0.1"))) {
             RaftNodeOptions options = RaftNodeOptions.of(context, new RaftLog(store, 1), network, List::of);
-            assertTrue(options.getRaftOptions().isSyncMeta(), "or a node may vote twice in a term");
+            assertTrue(options.getRaftOptions().isSyncMeta(), "otherwise a node may vote twice in a term");
             assertTrue(options.getRaftOptions().isSync());
             assertEquals(ReadOnlyOption.ReadOnlySafe, options.getRaftOptions().getReadOnlyOptions());
-            assertTrue(options.getInitialConf().isEmpty(), "or a node votes that knows nothing");
-            assertEquals(1, options.getCatchupMargin(), "or a node votes before it has all entries");
+            assertTrue(options.getInitialConf().isEmpty(), "otherwise a node with no state could vote");
+            assertEquals(1, options.getCatchupMargin(), "otherwise a node could vote before it has caught up");
             assertTrue(
                     options.getRpcInstallSnapshotTimeout() > TimeUnit.DAYS.toMillis(7),
-                    "or data that takes days to send never arrives");
+                    "otherwise a snapshot transfer that takes days would never finish");
             assertTrue(options.getLeaderLeaseTimeoutMs() < options.getElectionTimeoutMs());
         }
     }
 
-    private static Attempt<Outcome> answer(Status status) {
+    private static Attempt<Outcome> attemptFor(Status status) {
         Proposal proposal = new Proposal(new TransferThrottle(System::nanoTime));
         proposal.run(status);
         return proposal.result().join();
     }
 
-    private static Reason refusal(Status status) {
-        ServiceException refusal = assertThrows(ServiceException.class, answer(status)::get);
+    private static Reason failureReason(Status status) {
+        ServiceException refusal = assertThrows(ServiceException.class, attemptFor(status)::get);
         return refusal.reason();
     }
 
     /** Otherwise the write would be retried and applied twice. */
     @Test
-    void onlyRejectedWritesAreReportedAsNotExecuted() {
-        assertEquals(Attempt.retry(), answer(new Status(RaftError.EPERM, "Is not leader.")));
-        assertEquals(Reason.BUSY, refusal(new Status(RaftError.EBUSY, "too many")));
-        assertEquals(Reason.OUTCOME_UNKNOWN, refusal(new Status(RaftError.EPERM, "Leader stepped down.")));
-        assertEquals(Reason.OUTCOME_UNKNOWN, refusal(new Status(RaftError.ESTATEMACHINE, "failed")));
+    void writeInterruptedByLeaderStepDownReportsAnUnknownOutcome() {
+        assertEquals(Attempt.retry(), attemptFor(new Status(RaftError.EPERM, "Is not leader.")));
+        assertEquals(Reason.BUSY, failureReason(new Status(RaftError.EBUSY, "too many")));
+        assertEquals(Reason.OUTCOME_UNKNOWN, failureReason(new Status(RaftError.EPERM, "Leader stepped down.")));
+        assertEquals(Reason.OUTCOME_UNKNOWN, failureReason(new Status(RaftError.ESTATEMACHINE, "failed")));
     }
 }

@@ -25,8 +25,8 @@ class KeyWatchTest extends TestNodes {
     }
 
     @Test
-    void newLeaderEmitsExpiryEvents() throws Exception {
-        beginAnew();
+    void keyExpiryEventsAreEmittedAfterALeaderChange() throws Exception {
+        useFreshCluster();
         grow(3);
         putExpiring("before anybody listened", 1);
         List<Long> counted = new CopyOnWriteArrayList<>();
@@ -53,7 +53,7 @@ class KeyWatchTest extends TestNodes {
         nodes.remove(first);
         first.close();
         assertEquals(11, run(0, new Add(key("counter"), 1)));
-        letPass(3);
+        advanceLogTime(3);
         until(() -> expired.contains(key("last")));
         assertEquals(List.of(key("before anybody listened"), key("last")), expired);
     }

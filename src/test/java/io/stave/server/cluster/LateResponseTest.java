@@ -54,23 +54,23 @@ class LateResponseTest {
 
     /** A leader that executes every request with increasing versions. */
     private static final class FakeLeader implements RpcProcessor<BytesValue> {
-        private final BlockingQueue<ServiceTransaction> asked = new LinkedBlockingQueue<>();
-        private final StallingLink line;
+        private final BlockingQueue<ServiceTransaction> requests = new LinkedBlockingQueue<>();
+        private final StallingLink link;
         private final AtomicLong version = new AtomicLong();
 
-        FakeLeader(StallingLink line) {
-            this.line = line;
+        FakeLeader(StallingLink link) {
+            this.link = link;
         }
 
         @Override
         public void handleRequest(RpcContext context, BytesValue request) {
             long next = version.incrementAndGet();
-            line.fail(next == 1);
+            link.setStalled(next == 1);
             byte[] entry = request.getValue().toByteArray();
             Result result = Result.received(Status.DONE, null, 0, next);
             context.sendResponse(BytesValue.of(
                     ByteString.copyFrom(OutcomeCodec.encode(Attempt.done(new Outcome(true, -1, List.of(result)))))));
-            asked.add(TransactionCodec.read(entry));
+            requests.add(TransactionCodec.read(entry));
         }
 
         @Override
@@ -80,40 +80,43 @@ class LateResponseTest {
     }
 
     @Test
-    void lockTtlCountsFromTheResponseToItsHolder(@TempDir Path directory) throws Exception {
+    void lockTtlIsRenewedIfTheLeadersResponseArrivesLate(@TempDir Path directory) throws Exception {
         Endpoint at = new Endpoint("127.0.0.1", NetworkTest.freePort());
         try (PeerNetwork server = new PeerNetwork(NODE);
                 PeerNetwork client = new PeerNetwork(NODE);
-                StallingLink line = new StallingLink(at)) {
+                StallingLink link = new StallingLink(at)) {
             PeerServer listener = new PeerServer(server, at);
-            FakeLeader leading = new FakeLeader(line);
-            listener.registerProcessor(leading);
+            FakeLeader fakeLeader = new FakeLeader(link);
+            listener.registerProcessor(fakeLeader);
             listener.init(null);
             try {
                 NodeContext node = NodeContext.of(directory, Runnable::run, NodeHost.of(directory), Map.of(), "");
                 node.forms().agreed(FeatureVersions.LATEST);
-                PeerId leader = new PeerId(line.near(), 0);
-                LeaderClient way =
+                PeerId leader = new PeerId(link.address(), 0);
+                LeaderClient leaderClient =
                         new LeaderClient(new ShardClient(client::call, GroupContext.HOME), node, () -> leader, null);
                 long begun = System.nanoTime();
-                client.link(line.near()).ready().get();
-                client.dataLink(line.near()).ready().get();
+                client.link(link.address()).ready().get();
+                client.dataLink(link.address()).ready().get();
                 // The client may underestimate the remote clock by this much.
                 long connecting = System.nanoTime() - begun;
 
                 long lifetime = Command.in(1_000);
-                CompletableFuture<Outcome> taken = way.execute(ServiceTransaction.of(
+                CompletableFuture<Outcome> acquired = leaderClient.execute(ServiceTransaction.of(
                         new Command.Put(LOCK, new byte[1], null, lifetime, Condition.NONE, false)));
-                leading.asked.take();
+                fakeLeader.requests.take();
                 long held = TimeUnit.MILLISECONDS.toNanos(PeerLink.LEEWAY_MILLIS + 1) + connecting;
-                assertThrows(TimeoutException.class, () -> taken.get(held, TimeUnit.NANOSECONDS));
-                line.fail(false);
+                assertThrows(TimeoutException.class, () -> acquired.get(held, TimeUnit.NANOSECONDS));
+                link.setStalled(false);
 
-                long told = taken.get().result().version();
+                long returnedVersion = acquired.get().result().version();
                 // Under load, the response to the renewal is late too, which triggers another renewal.
-                assertTrue(told >= 2, "the lock was not renewed");
-                assertEquals(leading.version.get(), told, "the version that the lock has now");
-                ServiceTransaction renewal = leading.asked.take();
+                assertTrue(returnedVersion >= 2, "the lock was not renewed");
+                assertEquals(
+                        fakeLeader.version.get(),
+                        returnedVersion,
+                        "the client should get the version of the renewed lock");
+                ServiceTransaction renewal = fakeLeader.requests.take();
                 assertEquals(List.of(new SetExpiry(LOCK, lifetime, SetExpiry.When.ALWAYS)), renewal.commands());
                 Requirement unchanged = renewal.requirements().get(1);
                 assertEquals(LOCK, unchanged.key());

@@ -51,8 +51,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the outcome that a node reports for a write forwarded to the leader. */
 class LeaderClientTest {
 
-    private static Reason refusal(CompletableFuture<Attempt<Outcome>> taken) throws IOException {
-        ByteString sent = LeaderService.encode(taken).join();
+    private static Reason failureReason(CompletableFuture<Attempt<Outcome>> attempt) throws IOException {
+        ByteString sent = LeaderService.encode(attempt).join();
         ServiceException refusal =
                 assertThrows(ServiceException.class, OutcomeCodec.decode(new DataInputStream(sent.newInput()))::get);
         return refusal.reason();
@@ -60,22 +60,22 @@ class LeaderClientTest {
 
     /** Otherwise the write would be retried and applied twice. */
     @Test
-    void lostResponseReportsAnUnknownOutcome() throws IOException {
+    void forwardedWriteReportsAnUnknownOutcomeIfItsResponseFails() throws IOException {
         Attempt<Outcome> unsendable = Attempt.done(null);
-        assertEquals(Reason.OUTCOME_UNKNOWN, refusal(CompletableFuture.completedFuture(unsendable)));
-        assertEquals(Reason.OUTCOME_UNKNOWN, refusal(CompletableFuture.failedFuture(new OutOfMemoryError())));
+        assertEquals(Reason.OUTCOME_UNKNOWN, failureReason(CompletableFuture.completedFuture(unsendable)));
+        assertEquals(Reason.OUTCOME_UNKNOWN, failureReason(CompletableFuture.failedFuture(new OutOfMemoryError())));
         ServiceException full = new ServiceException(Reason.DISK_FULL, "nothing was written");
-        assertEquals(Reason.DISK_FULL, refusal(CompletableFuture.completedFuture(Attempt.failed(full))));
+        assertEquals(Reason.DISK_FULL, failureReason(CompletableFuture.completedFuture(Attempt.failed(full))));
         assertTrue(
                 LeaderService.encode(CompletableFuture.completedFuture(Attempt.retry()))
                         .join()
                         .isEmpty(),
-                "it does not lead");
+                "a non-leader sends an empty response");
     }
 
     /** Otherwise the caller would find another replica and write a second time. */
     @Test
-    void writeIsNotRetriedIfTheReplicaMovesDuringConfirmation(@TempDir Path directory) throws IOException {
+    void writeReportsAnUnknownOutcomeIfItsReplicaMovesBeforeTheAck(@TempDir Path directory) throws IOException {
         NodeContext node = NodeContext.of(directory, Runnable::run, NodeHost.of(directory), Map.of(), "");
         try (PeerNetwork network = new PeerNetwork(CertificateAuthority.create().issue("127.0.0.1"))) {
             Freshness freshness = new Freshness(new ShardClient(network::call, 2), node, () -> {
@@ -90,7 +90,7 @@ class LeaderClientTest {
         }
     }
 
-    private static Reason refusal(LeaderClient leader, @Nullable Idempotency name) {
+    private static Reason failureReason(LeaderClient leader, @Nullable Idempotency name) {
         Put put = new Put(NamespacedKey.of(Namespace.DEFAULT, new byte[1]), new byte[1]);
         ServiceTransaction write = new ServiceTransaction(List.of(put), List.of(), false, name);
         CompletionException failure = assertThrows(
@@ -100,7 +100,7 @@ class LeaderClientTest {
 
     /** Hashes in the log would stop the nodes that cannot read them. */
     @Test
-    void hashesAreRejectedUntilAllNodesSupportThem(@TempDir Path directory) throws IOException {
+    void hashCommandsAreRejectedUntilAllNodesSupportHashes(@TempDir Path directory) throws IOException {
         NodeContext node = NodeContext.of(directory, Runnable::run, NodeHost.of(directory), Map.of(), "");
         NamespacedKey key = NamespacedKey.of(Namespace.DEFAULT, new byte[1]);
         AddToField add = new AddToField(key, new byte[1], 1);
@@ -110,7 +110,7 @@ class LeaderClientTest {
                     new ShardClient(network::call, 2),
                     node,
                     () -> {
-                        throw new AssertionError("it is on its way");
+                        throw new AssertionError("the write must not be sent to the leader");
                     },
                     null);
             for (Command change : List.of(add, put)) {
@@ -127,7 +127,7 @@ class LeaderClientTest {
 
     /** The first attempt may have succeeded although its response was lost. */
     @Test
-    void rejectedRetryDoesNotClaimNothingWasWritten(@TempDir Path directory) throws IOException {
+    void rejectedRetryOfAPossiblyAppliedWriteReportsAnUnknownOutcome(@TempDir Path directory) throws IOException {
         Endpoint at = new Endpoint("127.0.0.1", NetworkTest.freePort());
         AtomicInteger tries = new AtomicInteger();
         AtomicReference<Reason> later = new AtomicReference<>(Reason.DISK_FULL);
@@ -151,19 +151,22 @@ class LeaderClientTest {
             listener.init(null);
             LeaderClient leader =
                     new LeaderClient(new ShardClient(network::call, 2), node, () -> new PeerId(at, 0), null);
-            assertEquals(Reason.OUTCOME_UNKNOWN, refusal(leader, once));
+            assertEquals(Reason.OUTCOME_UNKNOWN, failureReason(leader, once));
             assertEquals(2, tries.get());
-            assertEquals(Reason.DISK_FULL, refusal(leader, once), "nobody has taken this one");
+            assertEquals(Reason.DISK_FULL, failureReason(leader, once), "no attempt of this write was accepted");
             tries.set(0);
             later.set(Reason.MOVED);
-            assertEquals(Reason.OUTCOME_UNKNOWN, refusal(leader, once), "it was taken before the shard was divided");
+            assertEquals(
+                    Reason.OUTCOME_UNKNOWN,
+                    failureReason(leader, once),
+                    "the first attempt may have been applied before the split");
             listener.shutdown();
         }
     }
 
     /** Otherwise the client would wait forever and the write's resources would leak. */
     @Test
-    void outOfMemoryFailsTheWrite(@TempDir Path directory) throws IOException {
+    void outOfMemoryWhileForwardingAWriteReportsAnUnknownOutcome(@TempDir Path directory) throws IOException {
         NodeContext node = NodeContext.of(directory, Runnable::run, NodeHost.of(directory), Map.of(), "");
         PeerId peer = new PeerId(new Endpoint("127.0.0.1", 1), 0) {
             @Override
@@ -173,8 +176,8 @@ class LeaderClientTest {
         };
         try (PeerNetwork network = new PeerNetwork(CertificateAuthority.create().issue("127.0.0.1"))) {
             ShardClient client = new ShardClient(network::call, 2);
-            LeaderClient unsure = new LeaderClient(client, node, () -> peer, null);
-            assertEquals(Reason.OUTCOME_UNKNOWN, refusal(unsure, null), "it may be on its way");
+            LeaderClient leaderClient = new LeaderClient(client, node, () -> peer, null);
+            assertEquals(Reason.OUTCOME_UNKNOWN, failureReason(leaderClient, null), "the write may have been sent");
         }
     }
 }

@@ -41,7 +41,7 @@ class LibraryLogTest {
     }
 
     @Test
-    void jraftLogsErrorsButNotConnectionFailures() {
+    void jraftErrorsAreLoggedExceptConnectionFailures() {
         log("com.alipay.sofa.jraft.Some");
         assertEquals(List.of("SEVERE broken 3"), seen);
     }

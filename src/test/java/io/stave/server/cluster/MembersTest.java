@@ -61,14 +61,14 @@ import org.junit.jupiter.api.io.TempDir;
 class MembersTest {
 
     private static final int COUNT = 3;
-    private static final long PLENTY = 1L << 40;
+    private static final long AMPLE_SPACE = 1L << 40;
     private static final long DAY_MILLIS = 86_400_000;
     private static final NamespacedKey KEY = key("key");
 
     /** A host with its own clock and disk. */
     private static final class TestHost implements NodeHost {
-        private volatile long ahead;
-        private volatile long usable = PLENTY;
+        private volatile long clockOffsetMillis;
+        private volatile long usable = AMPLE_SPACE;
         private volatile boolean hangs;
         private volatile boolean fails;
 
@@ -96,7 +96,7 @@ class MembersTest {
 
         @Override
         public long millis() {
-            return System.currentTimeMillis() + ahead;
+            return System.currentTimeMillis() + clockOffsetMillis;
         }
 
         @Override
@@ -115,7 +115,7 @@ class MembersTest {
 
     private static final List<String> ADDRESSES = new ArrayList<>();
     private static String invitation;
-    private static final List<TestHost> MACHINES = new ArrayList<>();
+    private static final List<TestHost> HOSTS = new ArrayList<>();
     private static final List<ClusterService> NODES = new ArrayList<>();
 
     private static NamespacedKey key(String name) {
@@ -128,10 +128,10 @@ class MembersTest {
 
     @BeforeAll
     @Timeout(600)
-    static void found() throws Exception {
+    static void createCluster() throws Exception {
         for (int node = 0; node < COUNT; node++) {
             ADDRESSES.add("127.0.0.1:" + NetworkTest.freePort());
-            MACHINES.add(new TestHost());
+            HOSTS.add(new TestHost());
         }
         invitation = ClusterBootstrap.create(root(0), ADDRESSES.get(0));
         NODES.add(open(0));
@@ -151,7 +151,7 @@ class MembersTest {
 
     @AfterAll
     static void close() {
-        MACHINES.forEach(machine -> machine.hangs = false); // a failed test leaves it set
+        HOSTS.forEach(host -> host.hangs = false); // a failed test leaves it set
         NODES.forEach(ClusterService::close);
         NODES.clear();
     }
@@ -160,10 +160,10 @@ class MembersTest {
     @BeforeEach
     void begin() {
         run(0, new Put(KEY, bytes("v")));
-        until(() -> NODES.stream().allMatch(node -> all(node.members(), MembersTest::isWell)));
+        until(() -> NODES.stream().allMatch(node -> all(node.members(), MembersTest::isHealthy)));
     }
 
-    private static boolean isWell(MemberState member) {
+    private static boolean isHealthy(MemberState member) {
         String problem = member.problem();
         return member.answers() && member.applied() > 0 && !member.shortOfSpace() && problem.isEmpty();
     }
@@ -173,11 +173,11 @@ class MembersTest {
     }
 
     private static ClusterService open(int node) throws IOException {
-        return ClusterService.open(root(node), MACHINES.get(node), Map.of(), "");
+        return ClusterService.open(root(node), HOSTS.get(node), Map.of(), "");
     }
 
-    private static boolean all(List<MemberState> members, Predicate<MemberState> what) {
-        return members.size() == COUNT && members.stream().allMatch(what);
+    private static boolean all(List<MemberState> members, Predicate<MemberState> predicate) {
+        return members.size() == COUNT && members.stream().allMatch(predicate);
     }
 
     private static Result run(int node, Command command) {
@@ -188,7 +188,7 @@ class MembersTest {
     }
 
     /** Returns why a put was rejected, or null if it succeeded. */
-    private static Reason refusal(int node) {
+    private static Reason tryPut(int node) {
         try {
             run(node, new Put(KEY, bytes("v")));
             return null;
@@ -209,7 +209,7 @@ class MembersTest {
         return leader[0];
     }
 
-    private static MemberState seen(int by, int node) {
+    private static MemberState stateSeenBy(int by, int node) {
         return NODES.get(by).members().stream()
                 .filter(member -> member.node().equals(ADDRESSES.get(node)))
                 .findFirst()
@@ -217,9 +217,10 @@ class MembersTest {
     }
 
     @Test
-    void nodesSeeEachOthersStatus() throws IOException {
+    void everyNodeReportsTheAddressesAndStatusOfItsPeers() throws IOException {
         NODES.get(1).announce("one:7379", "one:6379");
-        until(() -> seen(0, 1).http().equals("one:7379") && seen(2, 1).redis().equals("one:6379"));
+        until(() -> stateSeenBy(0, 1).http().equals("one:7379")
+                && stateSeenBy(2, 1).redis().equals("one:6379"));
         until(() -> NODES.stream().allMatch(node -> node.members().stream()
                 .filter(MemberState::leads)
                 .map(MemberState::node)
@@ -232,52 +233,52 @@ class MembersTest {
         Gauge answering = registry.get("stave.cluster.answering.members").gauge();
         until(() -> answering.value() == COUNT);
         NODES.get(leader).close();
-        until(() -> !seen(other, leader).answers() && answering.value() == COUNT - 1);
-        assertTrue(seen(other, other).answers());
+        until(() -> !stateSeenBy(other, leader).answers() && answering.value() == COUNT - 1);
+        assertTrue(stateSeenBy(other, other).answers());
         NODES.set(leader, open(leader));
     }
 
     @Test
-    void mostlyFullDisksBlockPutsButNotDeletes() {
+    void fullDisksOnAMajorityOfNodesBlockPutsButNotDeletes() {
         int leader = leader();
         int full = (leader + 1) % COUNT;
         int fullLater = (leader + 2) % COUNT;
-        MACHINES.get(full).usable = 0;
-        until(() -> seen(leader, full).shortOfSpace());
-        assertEquals(null, refusal(leader), "one full follower holds up nobody");
+        HOSTS.get(full).usable = 0;
+        until(() -> stateSeenBy(leader, full).shortOfSpace());
+        assertEquals(null, tryPut(leader), "one full follower should not block writes");
 
-        MACHINES.get(fullLater).usable = 0;
-        until(() -> refusal(leader) == Reason.DISK_FULL);
+        HOSTS.get(fullLater).usable = 0;
+        until(() -> tryPut(leader) == Reason.DISK_FULL);
         assertTrue(run(leader, new Delete(KEY)).done());
         assertTrue(
                 run(leader, new Put(NamespacedKey.clusterRecord("removed/nobody"), bytes("v")))
                         .done(),
-                "else no larger node could come");
+                "otherwise a node with a larger disk could not join");
 
-        MACHINES.get(full).usable = PLENTY;
-        until(() -> refusal(leader) == null);
-        MACHINES.get(fullLater).usable = PLENTY;
+        HOSTS.get(full).usable = AMPLE_SPACE;
+        until(() -> tryPut(leader) == null);
+        HOSTS.get(fullLater).usable = AMPLE_SPACE;
     }
 
     @Test
     @Tag("long")
     void leaderWithAFullDiskTransfersLeadership() {
         int leader = leader();
-        MACHINES.get(leader).usable = 0;
+        HOSTS.get(leader).usable = 0;
         until(() -> !NODES.get(leader).member().isLeader() && leader() != leader);
-        until(() -> refusal(leader) == null);
-        MACHINES.get(leader).usable = PLENTY;
+        until(() -> tryPut(leader) == null);
+        HOSTS.get(leader).usable = AMPLE_SPACE;
     }
 
     /** The snapshot that allows log compaction replaces the previous one. */
     @Test
     @Tag("long")
-    void logIsCompactedWhileDiskSpaceIsLow() throws IOException {
+    void raftLogIsCompactedWhenDiskSpaceIsLow() throws IOException {
         int follower = (leader() + 1) % COUNT;
         run(follower, new Put(KEY, bytes("w")));
-        MACHINES.get(follower).usable = 0;
+        HOSTS.get(follower).usable = 0;
         until(() -> NODES.get(follower).member().logEntries() == 0);
-        MACHINES.get(follower).usable = PLENTY;
+        HOSTS.get(follower).usable = AMPLE_SPACE;
         try (Stream<Path> snapshots =
                 Files.list(NodeDirectory.of(root(follower)).resolve("snapshots"))) {
             List<String> names =
@@ -297,80 +298,83 @@ class MembersTest {
     void leaderWithAHungDiskTransfersLeadership() {
         int leader = leader();
         int other = (leader + 1) % COUNT;
-        MACHINES.get(leader).hangs = true;
-        assertTrue(run(other, new Put(KEY, bytes("v"))).done(), "the others have it");
+        HOSTS.get(leader).hangs = true;
+        assertTrue(run(other, new Put(KEY, bytes("v"))).done(), "the followers form a quorum");
         until(() -> !NODES.get(leader).member().isLeader() && leader() != leader);
-        until(() -> refusal(other) == null);
-        until(() -> seen(other, leader).problem().contains("disk"));
+        until(() -> tryPut(other) == null);
+        until(() -> stateSeenBy(other, leader).problem().contains("disk"));
         assertFalse(NODES.get(leader).health().ready());
-        MACHINES.get(leader).hangs = false;
-        until(() -> seen(other, leader).problem().isEmpty());
+        HOSTS.get(leader).hangs = false;
+        until(() -> stateSeenBy(other, leader).problem().isEmpty());
     }
 
     @Test
     @Tag("long")
-    void nodeWithAFailingDiskIsOutUntilItRecovers() {
+    void nodeWithAFailingDiskIsNotReadyUntilTheDiskRecovers() {
         int failing = leader();
         int other = (failing + 1) % COUNT;
-        MACHINES.get(failing).fails = true;
-        until(() -> refusal(other) == null && !seen(other, failing).problem().isEmpty());
+        HOSTS.get(failing).fails = true;
+        until(() ->
+                tryPut(other) == null && !stateSeenBy(other, failing).problem().isEmpty());
         assertFalse(NODES.get(failing).health().ready());
-        until(() -> refusal(failing) == null);
-        MACHINES.get(failing).fails = false;
-        until(() -> seen(other, failing).problem().isEmpty()
+        until(() -> tryPut(failing) == null);
+        HOSTS.get(failing).fails = false;
+        until(() -> stateSeenBy(other, failing).problem().isEmpty()
                 && NODES.get(failing).health().ready());
     }
 
     @Test
-    void wrongClockDoesNotExpireKeys() {
+    void leaderClockJumpDoesNotExpireKeysEarly() {
         int leader = leader();
         long later = System.currentTimeMillis() + DAY_MILLIS / 2;
         run(leader, new Put(KEY, bytes("v"), null, later, Condition.NONE, false));
-        MACHINES.get(leader).ahead = DAY_MILLIS;
-        until(() -> seen(leader, leader).clockMillis() > DAY_MILLIS / 2);
+        HOSTS.get(leader).clockOffsetMillis = DAY_MILLIS;
+        until(() -> stateSeenBy(leader, leader).clockMillis() > DAY_MILLIS / 2);
         run(leader, new Put(key("other"), bytes("v")));
         for (ClusterService node : NODES) {
             assertNotNull(node.get(KEY, Consistency.QUORUM).join());
         }
-        MACHINES.get(leader).ahead = 0;
+        HOSTS.get(leader).clockOffsetMillis = 0;
     }
 
     @Test
     @Tag("long")
-    void divergedReplicaIsStoppedUntilItRejoins() throws IOException {
+    void divergedReplicaServesNoReadsUntilItRejoins() throws IOException {
         assertTrue(all(NODES.get(0).compare().join(), member -> member.data() == Data.EQUAL));
 
-        int odd = 1;
-        NODES.get(odd).close();
-        try (Stave behindItsBack = Stave.open(ReplicaStateMachine.data(NodeDirectory.of(root(odd))))) {
-            byte[] stored = key(behindItsBack);
-            byte[] value = behindItsBack.get(stored);
+        int diverged = 1;
+        NODES.get(diverged).close();
+        try (Stave offlineStore = Stave.open(ReplicaStateMachine.data(NodeDirectory.of(root(diverged))))) {
+            byte[] stored = key(offlineStore);
+            byte[] value = offlineStore.get(stored);
             value[value.length - 1]++;
-            behindItsBack.put(stored, value);
+            offlineStore.put(stored, value);
         }
-        NODES.set(odd, open(odd));
-        until(() -> seen(0, odd).answers());
+        NODES.set(diverged, open(diverged));
+        until(() -> stateSeenBy(0, diverged).answers());
         NODES.get(0).compare().join();
-        until(() -> seen(0, odd).data() == Data.DIFFERENT && seen(2, odd).data() == Data.DIFFERENT);
-        until(() -> !seen(0, odd).problem().isEmpty());
-        assertEquals(Data.EQUAL, seen(0, 2).data());
+        until(() -> stateSeenBy(0, diverged).data() == Data.DIFFERENT
+                && stateSeenBy(2, diverged).data() == Data.DIFFERENT);
+        until(() -> !stateSeenBy(0, diverged).problem().isEmpty());
+        assertEquals(Data.EQUAL, stateSeenBy(0, 2).data());
         for (int start = 0; start < 2; start++) {
-            ClusterService stopped = NODES.get(odd);
+            ClusterService stopped = NODES.get(diverged);
             assertFalse(stopped.health().ready());
             assertThrows(CompletionException.class, () -> stopped.get(KEY, Consistency.ONE)
                     .join());
             assertThrows(CompletionException.class, () -> stopped.get(KEY, Consistency.QUORUM)
                     .join());
-            until(() -> refusal(0) == null);
+            until(() -> tryPut(0) == null);
             stopped.close();
-            NODES.set(odd, open(odd));
+            NODES.set(diverged, open(diverged));
         }
 
-        joinAgain(odd);
+        wipeAndRejoin(diverged);
         assertArrayEquals(
-                bytes("v"), NODES.get(odd).get(KEY, Consistency.QUORUM).join().bytes());
-        until(() ->
-                seen(odd, odd).problem().isEmpty() && NODES.get(odd).health().ready());
+                bytes("v"),
+                NODES.get(diverged).get(KEY, Consistency.QUORUM).join().bytes());
+        until(() -> stateSeenBy(diverged, diverged).problem().isEmpty()
+                && NODES.get(diverged).health().ready());
     }
 
     @Test
@@ -390,14 +394,14 @@ class MembersTest {
             }
         }
         NODES.set(damaged, open(damaged));
-        until(() -> seen(0, damaged).answers());
+        until(() -> stateSeenBy(0, damaged).answers());
         NODES.get((damaged + 1) % COUNT).compare().join();
-        until(() -> seen((damaged + 1) % COUNT, damaged).problem().contains("join again"));
+        until(() -> stateSeenBy((damaged + 1) % COUNT, damaged).problem().contains("join again"));
         assertThrows(ServiceException.class, () -> NODES.get(damaged).upload(KEY, Consistency.ONE));
-        joinAgain(damaged);
+        wipeAndRejoin(damaged);
     }
 
-    private static void joinAgain(int node) throws IOException {
+    private static void wipeAndRejoin(int node) throws IOException {
         NODES.get(node).close();
         try (Stream<Path> files = Files.walk(root(node))) {
             files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(File::delete);

@@ -44,16 +44,16 @@ import org.junit.jupiter.api.Timeout;
 @TestMethodOrder(OrderAnnotation.class)
 class MembershipTest extends TestNodes {
 
-    static Struct ask(ClusterService by, ClusterService node, String what, Struct fields) {
+    static Struct send(ClusterService by, ClusterService node, String requestName, Struct fields) {
         return new ControlPlane(by.network())
-                .ask(node.member().self().getEndpoint(), what, fields)
+                .ask(node.member().self().getEndpoint(), requestName, fields)
                 .join();
     }
 
     /** Otherwise the new node would know no member to ask for admission. */
     @Test
     @Order(1) // needs a single node
-    void joiningNodeRefersCallersToTheMembers() throws IOException {
+    void invitationFromAJoiningNodePointsToTheExistingMembers() throws IOException {
         PeerId member = nodes.get(0).member().self();
         Path joining = directory.resolve("node1");
         try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
@@ -79,13 +79,13 @@ class MembershipTest extends TestNodes {
             CompletableFuture<?> added = leader.member().add(node.member().self());
             assertThrows(CompletionException.class, added::join);
         }
-        assertFalse(leader.member().isAdding(), "else no snapshot is taken");
+        assertFalse(leader.member().isAdding(), "a pending membership change would block snapshots");
     }
 
     /** The step was planned while the other node still responded or did not yet count as unreachable. */
     @Test
     @Order(Integer.MAX_VALUE - 2) // needs three nodes
-    void noneOfThreeVotersLeavesRightAfterAFailure() throws IOException {
+    void voterRemovalIsRejectedIfAnotherOfThreeVotersJustFailed() throws IOException {
         grow(3);
         ClusterService leader = leader();
         int failed = (nodes.indexOf(leader) + 1) % 3;
@@ -96,14 +96,14 @@ class MembershipTest extends TestNodes {
                 assertThrows(CompletionException.class, leader.member().remove(leaving)::join);
         String why = String.valueOf(refusal.getCause().getMessage());
         assertTrue(why.contains(address(nodes.get(failed)) + " does not answer"), why);
-        assertEquals(1, once(leader, new Add(key("after"), 1)));
+        assertEquals(1, runOnce(leader, new Add(key("after"), 1)));
         restart(failed);
         awaitReady(nodes);
     }
 
     /** The operator may run the command on a node that is down. */
     @Test
-    void newNodeIsDirectedToALiveNodeThatIsNotLeaving() throws IOException {
+    void invitationPointsToALiveNodeThatIsNotBeingReplaced() throws IOException {
         grow(2);
         String stays = address(nodes.get(0));
         String leaves = address(nodes.get(1));
@@ -113,7 +113,8 @@ class MembershipTest extends TestNodes {
             nodes.get(1).close();
             assertTrue(client.invite().startsWith(stays + "/"));
             nodes.get(0).close();
-            assertTrue(client.invite().startsWith(leaves + "/"), "none is up yet");
+            assertTrue(
+                    client.invite().startsWith(leaves + "/"), "falls back to the local node when all nodes are down");
         }
         nodes.set(0, open(0));
         nodes.set(1, open(1));
@@ -121,34 +122,34 @@ class MembershipTest extends TestNodes {
 
     /** For example, a command line copied from a member's machine still has that member's address. */
     @Test
-    void liveMemberIsNotEvictedByAJoinWithItsAddress() throws IOException {
+    void joinWithTheAddressOfALiveMemberIsRejected() throws IOException {
         grow(2);
-        awaitSilence(0);
+        awaitUnreachable(0);
         for (ClusterService node : nodes) {
-            Struct twin = Fields.concat(
+            Struct sameAddress = Fields.concat(
                     FeatureVersions.encode(FeatureVersions.LATEST), Fields.of("name", address(node) + ":5"));
-            assertThrows(CompletionException.class, () -> ask(nodes.get(0), node, "add", twin));
+            assertThrows(CompletionException.class, () -> send(nodes.get(0), node, "add", sameAddress));
         }
         assertEquals(nodes.size(), nodes.get(0).member().members().size());
     }
 
     /** A node that is told it was removed stops permanently. */
     @Test
-    void leaderWithoutAMajorityReportsNoRemoval() throws IOException {
+    void leaderWithoutAQuorumDoesNotAnswerMembershipQueries() throws IOException {
         grow(2);
         ClusterService leader = leader();
-        Struct stranger = Fields.of("name", "127.0.0.1:1:5");
-        assertTrue(ask(leader, leader, "is-member", stranger).containsFields("member"));
-        assertFalse(Fields.isTrue(ask(leader, leader, "is-member", stranger), "member"));
+        Struct nonMember = Fields.of("name", "127.0.0.1:1:5");
+        assertTrue(send(leader, leader, "is-member", nonMember).containsFields("member"));
+        assertFalse(Fields.isTrue(send(leader, leader, "is-member", nonMember), "member"));
         int other = leader == nodes.get(0) ? 1 : 0;
         nodes.get(other).close();
-        assertThrows(RuntimeException.class, () -> ask(leader, leader, "is-member", stranger));
+        assertThrows(RuntimeException.class, () -> send(leader, leader, "is-member", nonMember));
         nodes.set(other, open(other));
     }
 
     /** All connection threads process peer reports. */
     @Test
-    void savingTheMemberListDoesNotBlockOtherThreads() throws Exception {
+    void peerEpochCheckDoesNotBlockWhileTheMemberListIsSaved() throws Exception {
         PeerId self = new PeerId("127.0.0.1", 1, 5);
         LocalMembership membership = new LocalMembership(
                 directory,
@@ -166,7 +167,7 @@ class MembershipTest extends TestNodes {
 
     @Test
     @Order(Integer.MAX_VALUE - 1) // needs three nodes
-    void rolledBackNodeRejoinsAndGetsAllData() throws IOException {
+    void nodeRestoredFromAnOldDiskCopyRejoinsAndCatchesUp() throws IOException {
         grow(3);
         Path data = directory.resolve("node2");
         Path copy = directory.resolve("copy");
@@ -197,10 +198,10 @@ class MembershipTest extends TestNodes {
     /** Otherwise the quorum would grow from two of three to three of four nodes, one of them new. */
     @Test
     @Order(Integer.MAX_VALUE) // It changes the membership.
-    void newNodeIsPromotedAfterTheLostOneLeaves() throws IOException {
+    void newNodeStaysALearnerUntilTheDownVoterIsRemoved() throws IOException {
         grow(3);
         until(() -> nodes.stream().allMatch(node -> node.members().size() == 3));
-        awaitSilence(0);
+        awaitUnreachable(0);
         ClusterService down = nodes.remove(1);
         PeerId lost = down.member().self();
         down.close();
@@ -212,7 +213,7 @@ class MembershipTest extends TestNodes {
             ClusterService added = open(3);
             nodes.add(added);
             until(() -> added.health().ready());
-            assertEquals(1, once(2, new Add(key("k"), 1)));
+            assertEquals(1, runOnce(2, new Add(key("k"), 1)));
             for (ClusterService node : nodes) {
                 assertEquals(3, node.member().voters().size());
                 assertEquals(List.of(added.member().self()), node.member().learners());
@@ -221,8 +222,9 @@ class MembershipTest extends TestNodes {
             until(() -> nodes.stream()
                     .allMatch(node ->
                             node.member().voters().contains(added.member().self())));
-            String word = client.inviteReplacement(address(nodes.get(1)));
-            ClusterBootstrap.join(directory.resolve("node4"), word, "127.0.0.1:" + NetworkTest.freePort());
+            String replacementInvitation = client.inviteReplacement(address(nodes.get(1)));
+            ClusterBootstrap.join(
+                    directory.resolve("node4"), replacementInvitation, "127.0.0.1:" + NetworkTest.freePort());
         }
         ClusterService next = open(4);
         nodes.add(next);
@@ -230,14 +232,14 @@ class MembershipTest extends TestNodes {
         // The peers form a majority for the removal. A quorum read ensures that this node has applied it.
         assertNotNull(next.get(key("k"), Consistency.QUORUM).join());
         assertEquals(3, next.member().voters().size());
-        assertEquals(2, once(3, new Add(key("k"), 1)));
+        assertEquals(2, runOnce(3, new Add(key("k"), 1)));
     }
 
     /** The leader steps down when the second node is busy writing and responds late, and must be re-elected. */
     @Test
     @Tag("long")
-    void secondNodeJoinsDespiteASlowCatchUp() throws Exception {
-        beginAnew();
+    void secondNodeJoinsEvenIfCatchingUpIsSlow() throws Exception {
+        useFreshCluster();
         Random random = new Random(1);
         for (int i = 0; i < 40; i++) {
             byte[] value = new byte[1 << 20];

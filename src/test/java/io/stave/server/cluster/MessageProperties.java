@@ -47,12 +47,13 @@ class MessageProperties {
     }
 
     @Property
-    void arbitraryBytesParseAsAFrameOrThrowIoException(@ForAll @Size(max = 200) byte[] bytes) {
+    void randomBytesDecodeAsAnRpcFrameOrThrowIoException(@ForAll @Size(max = 200) byte[] bytes) {
         read(bytes);
     }
 
     @Property
-    void mutatedFrameParsesOrThrowsIoException(@ForAll long seed, @ForAll @IntRange(min = 1, max = 4) int changes) {
+    void corruptedRpcFrameDecodesOrThrowsIoException(
+            @ForAll long seed, @ForAll @IntRange(min = 1, max = 4) int changes) {
         Struct said = Fields.of("name", "127.0.0.1:7380:5", "epoch", 7, "members", List.of("a", "b"));
         ByteBuf whole = new RpcFrame(false, 1, 0, "", said).encode(Unpooled.EMPTY_BUFFER.alloc(), false);
         byte[] bytes = new byte[whole.readableBytes() - RpcFrame.LENGTH_BYTES];
@@ -67,7 +68,7 @@ class MessageProperties {
 
     /** It must not overflow the stack. */
     @Test
-    void deepNestingIsRefused() {
+    void deeplyNestedRpcMessageIsRejected() {
         ByteString nested = ByteString.EMPTY;
         for (int depth = 0; depth < 3_000; depth++) {
             nested = field(Value.LIST_VALUE_FIELD_NUMBER, field(ListValue.VALUES_FIELD_NUMBER, nested));
@@ -90,7 +91,7 @@ class MessageProperties {
     }
 
     @Property
-    void onlyTheUnmodifiedSecretIsValid(@ForAll long seed) {
+    void invitationSecretWithAFlippedBitIsRejected(@ForAll long seed) {
         assertEquals("127.0.0.1:7381:6", Invitation.check(INVITATION.secret(), AUTHORITY, NOW));
         assertArrayEquals(
                 INVITATION.secret(), Invitation.parse(INVITATION.toString()).secret());
@@ -101,8 +102,7 @@ class MessageProperties {
     }
 
     @Property
-    void arbitraryTextParsesAsInvitationOrGivesAHelpfulError(
-            @ForAll String text, @ForAll @Size(max = 60) byte[] secret) {
+    void malformedInvitationIsRejectedWithAHelpfulError(@ForAll String text, @ForAll @Size(max = 60) byte[] secret) {
         for (String word : new String[] {text, "127.0.0.1:7380/" + text, "127.0.0.1:7380/" + base64(secret)}) {
             try {
                 Invitation unused = Invitation.parse(word);

@@ -12,29 +12,29 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Tests that messages published on one node are delivered on the others. */
+/** Tests that messages published on one node are delivered to its peers. */
 class MessagesTest extends TestNodes {
 
     private static final int MANY = 5_000;
 
     @Test
-    void peersReceiveAllMessagesInOrder() throws Exception {
+    void pubSubMessagesReachAllOtherNodesInOrder() throws Exception {
         grow(3);
-        List<BlockingQueue<String>> heard = new ArrayList<>();
+        List<BlockingQueue<String>> received = new ArrayList<>();
         for (ClusterService node : nodes) {
             BlockingQueue<String> texts = new LinkedBlockingQueue<>();
-            heard.add(texts);
+            received.add(texts);
             node.setMessageListener(message -> texts.add(new String(message.text(), US_ASCII)));
         }
         // Nodes discover each other within a second.
         until(() -> {
             nodes.get(0).publish(message("first"));
-            return heard.get(1).contains("first") && heard.get(2).contains("first");
+            return received.get(1).contains("first") && received.get(2).contains("first");
         });
         for (int i = 0; i < MANY; i++) {
             nodes.get(0).publish(message("m" + i));
         }
-        for (BlockingQueue<String> texts : heard.subList(1, 3)) {
+        for (BlockingQueue<String> texts : received.subList(1, 3)) {
             int next = 0;
             while (next < MANY) {
                 String text = texts.poll(1, TimeUnit.MINUTES);
@@ -43,7 +43,7 @@ class MessagesTest extends TestNodes {
                 }
             }
         }
-        assertEquals(0, heard.get(0).size(), "those of this node go another way");
+        assertEquals(0, received.get(0).size(), "local subscribers are not served through this listener");
     }
 
     private static PubSubMessage message(String text) {

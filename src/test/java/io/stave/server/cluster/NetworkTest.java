@@ -98,7 +98,7 @@ public class NetworkTest {
         }
     }
 
-    private record Answering(String interest) implements RpcProcessor<Message> {
+    private record FixedResponder(String interest) implements RpcProcessor<Message> {
         @Override
         public void handleRequest(RpcContext context, Message request) {
             context.sendResponse(ErrorResponse.newBuilder().setErrorCode(7).build());
@@ -110,8 +110,8 @@ public class NetworkTest {
         server.introduced(new Endpoint("127.0.0.1", 5));
         server.introduced(new Endpoint("elsewhere.example", 5));
         listener = new PeerServer(server, at);
-        listener.registerProcessor(new Answering(PingRequest.class.getName()));
-        listener.registerProcessor(new Answering(RequestVoteRequest.class.getName()));
+        listener.registerProcessor(new FixedResponder(PingRequest.class.getName()));
+        listener.registerProcessor(new FixedResponder(RequestVoteRequest.class.getName()));
         listener.init(null);
     }
 
@@ -126,31 +126,31 @@ public class NetworkTest {
         server.close();
     }
 
-    private CompletableFuture<Message> begin(PeerNetwork client, Message request) throws Exception {
-        return begin(client, at, request, TIMEOUT_MILLIS);
+    private CompletableFuture<Message> sendAsync(PeerNetwork client, Message request) throws Exception {
+        return sendAsync(client, at, request, TIMEOUT_MILLIS);
     }
 
     /** Also accepts late responses, which are common under load. */
-    private static CompletableFuture<Message> begin(PeerNetwork client, Endpoint to, Message request, long millis)
+    private static CompletableFuture<Message> sendAsync(PeerNetwork client, Endpoint to, Message request, long millis)
             throws Exception {
         client.link(to).ready().get();
-        CompletableFuture<Message> answered = new CompletableFuture<>();
-        client.call(to, request, millis, LateResponseException.tolerate(completing(answered)));
-        return answered;
+        CompletableFuture<Message> responded = new CompletableFuture<>();
+        client.call(to, request, millis, LateResponseException.tolerate(completing(responded)));
+        return responded;
     }
 
-    private static PeerLink.Callback completing(CompletableFuture<Message> answered) {
+    private static PeerLink.Callback completing(CompletableFuture<Message> responded) {
         return (answer, failure) -> {
             if (answer != null) {
-                answered.complete(answer);
+                responded.complete(answer);
             } else {
-                answered.completeExceptionally(failure);
+                responded.completeExceptionally(failure);
             }
         };
     }
 
-    private Message ask(PeerNetwork client, Message request) throws Exception {
-        return begin(client, request).get();
+    private Message send(PeerNetwork client, Message request) throws Exception {
+        return sendAsync(client, request).get();
     }
 
     private static RequestVoteRequest vote(String sender) {
@@ -166,15 +166,15 @@ public class NetworkTest {
     }
 
     @Test
-    void clusterNodesCanCallEachOther() throws Exception {
+    void nodesWithClusterCertificatesCanExchangeRpcs() throws Exception {
         try (PeerNetwork client = new PeerNetwork(NODE)) {
-            assertEquals(7, ((ErrorResponse) ask(client, PING)).getErrorCode());
-            assertEquals(7, ((ErrorResponse) ask(client, vote("127.0.0.1:5"))).getErrorCode());
+            assertEquals(7, ((ErrorResponse) send(client, PING)).getErrorCode());
+            assertEquals(7, ((ErrorResponse) send(client, vote("127.0.0.1:5"))).getErrorCode());
         }
     }
 
     @Test
-    void pendingCallFailsWhenASilentPeerIsAbandoned() throws Exception {
+    void pendingRpcFailsWhenAnUnresponsivePeerIsDisconnected() throws Exception {
         listener.registerProcessor(new RpcProcessor<Message>() {
             @Override
             public void handleRequest(RpcContext context, Message request) {}
@@ -191,15 +191,15 @@ public class NetworkTest {
                 .setTerm(1)
                 .build();
         try (PeerNetwork client = new PeerNetwork(NODE)) {
-            CompletableFuture<Message> answer = begin(client, request);
+            CompletableFuture<Message> answer = sendAsync(client, request);
             client.disconnect(at);
             assertThrows(ExecutionException.class, answer::get);
-            assertEquals(7, ((ErrorResponse) ask(client, PING)).getErrorCode(), "over another connection");
+            assertEquals(7, ((ErrorResponse) send(client, PING)).getErrorCode(), "a new connection should work");
         }
     }
 
     /** Counts the writes that it receives, processing them sequentially. */
-    private static class Counting implements RpcProcessor<BytesValue> {
+    private static class CountingProcessor implements RpcProcessor<BytesValue> {
         private final AtomicInteger writes = new AtomicInteger();
         private final ExecutorService thread = Executors.newSingleThreadExecutor(PeerNetwork.threads("counting"));
 
@@ -222,50 +222,52 @@ public class NetworkTest {
 
     /** A request sent while the link was stalled would overwrite newer writes. */
     @Test
-    void timedOutRequestIsNotExecuted() throws Exception {
-        Counting counting = new Counting();
+    void rpcThatTimedOutInTransitIsNotExecuted() throws Exception {
+        CountingProcessor counting = new CountingProcessor();
         listener.registerProcessor(counting);
         BytesValue write = BytesValue.of(ByteString.copyFromUtf8("a"));
-        try (StallingLink line = new StallingLink(at);
+        try (StallingLink link = new StallingLink(at);
                 PeerNetwork client = new PeerNetwork(NODE)) {
             assertEquals(
-                    write, begin(client, line.near(), write, TIMEOUT_MILLIS).get());
-            line.fail(true);
-            CompletableFuture<Message> late = begin(client, line.near(), write, 50);
+                    write,
+                    sendAsync(client, link.address(), write, TIMEOUT_MILLIS).get());
+            link.setStalled(true);
+            CompletableFuture<Message> late = sendAsync(client, link.address(), write, 50);
             assertThrows(ExecutionException.class, late::get);
-            line.fail(false);
-            TestNodes.until(() -> client.link(line.near()).isResponsive()); // the late request is rejected
+            link.setStalled(false);
+            TestNodes.until(() -> client.link(link.address()).isResponsive()); // the late request is rejected
             assertEquals(
-                    write, begin(client, line.near(), write, TIMEOUT_MILLIS).get());
+                    write,
+                    sendAsync(client, link.address(), write, TIMEOUT_MILLIS).get());
             assertEquals(2, counting.writes.get());
         }
     }
 
     /** Its content may have expired. */
     @Test
-    void delayedResponseIsReportedAsLate() throws Exception {
+    void delayedRpcResponseFailsWithLateResponseException() throws Exception {
         BytesValue write = BytesValue.of(ByteString.copyFromUtf8("a"));
-        CountDownLatch answered = new CountDownLatch(1);
-        try (StallingLink line = new StallingLink(at);
+        CountDownLatch responded = new CountDownLatch(1);
+        try (StallingLink link = new StallingLink(at);
                 PeerNetwork client = new PeerNetwork(NODE)) {
-            listener.registerProcessor(new Counting() {
+            listener.registerProcessor(new CountingProcessor() {
                 @Override
                 public void handleRequest(RpcContext context, BytesValue request) {
-                    line.fail(true);
+                    link.setStalled(true);
                     super.handleRequest(context, request);
-                    answered.countDown();
+                    responded.countDown();
                 }
             });
             long begun = System.nanoTime();
-            client.link(line.near()).ready().get();
+            client.link(link.address()).ready().get();
             // The client may underestimate the remote clock by this much.
             long connecting = System.nanoTime() - begun;
             CompletableFuture<Message> late = new CompletableFuture<>();
-            client.call(line.near(), write, TIMEOUT_MILLIS, completing(late));
-            answered.await();
+            client.call(link.address(), write, TIMEOUT_MILLIS, completing(late));
+            responded.await();
             long held = TimeUnit.MILLISECONDS.toNanos(PeerLink.LEEWAY_MILLIS + 1) + connecting;
             assertThrows(TimeoutException.class, () -> late.get(held, TimeUnit.NANOSECONDS));
-            line.fail(false);
+            link.setStalled(false);
             Throwable failure = assertThrows(ExecutionException.class, late::get);
             assertEquals(LateResponseException.class, failure.getCause().getClass());
         }
@@ -273,20 +275,21 @@ public class NetworkTest {
 
     /** The OS still sends buffered data after the connection is closed. */
     @Test
-    void abandonedCallFailsOnlyOnceItCanNoLongerExecute() throws Exception {
-        Counting counting = new Counting();
+    void rpcThatFailedOnDisconnectIsNotExecutedLater() throws Exception {
+        CountingProcessor counting = new CountingProcessor();
         listener.registerProcessor(counting);
-        try (StallingLink line = new StallingLink(at);
+        try (StallingLink link = new StallingLink(at);
                 PeerNetwork client = new PeerNetwork(NODE)) {
             Message write = BytesValue.of(ByteString.copyFromUtf8("a"));
             assertEquals(
-                    write, begin(client, line.near(), write, TIMEOUT_MILLIS).get());
-            line.fail(true);
-            CompletableFuture<Message> late = begin(client, line.near(), write, 500);
-            client.disconnect(line.near());
+                    write,
+                    sendAsync(client, link.address(), write, TIMEOUT_MILLIS).get());
+            link.setStalled(true);
+            CompletableFuture<Message> late = sendAsync(client, link.address(), write, 500);
+            client.disconnect(link.address());
             assertThrows(ExecutionException.class, late::get);
-            line.fail(false);
-            assertEquals(write, ask(client, write), "over another line");
+            link.setStalled(false);
+            assertEquals(write, send(client, write), "a new connection should work");
             assertEquals(2, counting.writes.get());
         }
     }
@@ -294,7 +297,7 @@ public class NetworkTest {
     /** A paused node accepts queued connections when it resumes, although the caller has given up. */
     @Test
     @Timeout(60)
-    void connectionAbandonedWhileConnectingIsClosed() throws Exception {
+    void disconnectWhileConnectingClosesTheSocket() throws Exception {
         Endpoint paused = new Endpoint("127.0.0.1", freePort());
         CountDownLatch ended = new CountDownLatch(1);
         Channel unusedChannel = server.listen(paused, () -> new ChannelInboundHandlerAdapter() {
@@ -312,15 +315,15 @@ public class NetworkTest {
 
     /** Appends run sequentially and take long on a slow disk, even after their sender is gone. */
     @Test
-    void appendEntriesDoesNotBlockOtherRequests() throws Exception {
+    void slowAppendEntriesDoesNotBlockOtherRpcs() throws Exception {
         CountDownLatch appending = new CountDownLatch(1);
-        CountDownLatch answered = new CountDownLatch(1);
+        CountDownLatch responded = new CountDownLatch(1);
         listener.registerProcessor(new RpcProcessor<Message>() {
             @Override
             public void handleRequest(RpcContext context, Message request) {
                 appending.countDown();
                 try {
-                    answered.await();
+                    responded.await();
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                 }
@@ -341,16 +344,16 @@ public class NetworkTest {
                 .setCommittedIndex(1)
                 .build();
         try (PeerNetwork first = new PeerNetwork(NODE)) {
-            CompletableFuture<Message> unused = begin(first, entries);
+            CompletableFuture<Message> unused = sendAsync(first, entries);
             appending.await();
-            assertEquals(7, ((ErrorResponse) ask(first, PING)).getErrorCode());
+            assertEquals(7, ((ErrorResponse) send(first, PING)).getErrorCode());
         }
         try (PeerNetwork second = new PeerNetwork(NODE);
                 PeerNetwork third = new PeerNetwork(NODE)) {
-            assertEquals(7, ((ErrorResponse) ask(second, PING)).getErrorCode());
-            assertEquals(7, ((ErrorResponse) ask(third, PING)).getErrorCode());
+            assertEquals(7, ((ErrorResponse) send(second, PING)).getErrorCode());
+            assertEquals(7, ((ErrorResponse) send(third, PING)).getErrorCode());
         } finally {
-            answered.countDown();
+            responded.countDown();
         }
     }
 
@@ -383,9 +386,9 @@ public class NetworkTest {
                 .build();
         try (PeerNetwork client = new PeerNetwork(NODE)) {
             for (int group = 0; group < 10; group++) {
-                CompletableFuture<Message> unused = begin(client, snapshot);
+                CompletableFuture<Message> unused = sendAsync(client, snapshot);
             }
-            assertEquals(7, ((ErrorResponse) ask(client, PING)).getErrorCode());
+            assertEquals(7, ((ErrorResponse) send(client, PING)).getErrorCode());
         } finally {
             copied.countDown();
         }
@@ -402,14 +405,14 @@ public class NetworkTest {
                 "-Djdk.net.hosts.file=" + hosts, // never written, so every lookup blocks
                 "-cp",
                 System.getProperty("java.class.path"),
-                LookingUp.class.getName()));
+                DnsLookupMain.class.getName()));
         assertEquals("connected", child.out().strip(), child.err());
     }
 
     /** The main class of the child JVM. */
-    static final class LookingUp {
+    static final class DnsLookupMain {
 
-        private LookingUp() {}
+        private DnsLookupMain() {}
 
         public static void main(String[] arguments) throws Exception {
             Endpoint other = new Endpoint("127.0.0.1", freePort());
@@ -427,23 +430,23 @@ public class NetworkTest {
     }
 
     @Test
-    void voteRequestForAnotherIdentityIsRejected() throws Exception {
+    void voteRequestWhoseSenderDoesNotMatchItsCertificateIsRejected() throws Exception {
         try (PeerNetwork client = new PeerNetwork(AUTHORITY.issue("elsewhere.example"))) {
-            assertEquals(7, ((ErrorResponse) ask(client, vote("elsewhere.example:5"))).getErrorCode());
-            assertThrows(ExecutionException.class, () -> ask(client, vote("127.0.0.1:5")));
+            assertEquals(7, ((ErrorResponse) send(client, vote("elsewhere.example:5"))).getErrorCode());
+            assertThrows(ExecutionException.class, () -> send(client, vote("127.0.0.1:5")));
         }
     }
 
     @Test
     void candidateThatMayHaveLostStateGetsNoVote() throws Exception {
         try (PeerNetwork client = new PeerNetwork(NODE)) {
-            Message answer = ask(client, vote("127.0.0.1:6"));
+            Message answer = send(client, vote("127.0.0.1:6"));
             assertEquals(RaftError.EPERM.getNumber(), ((ErrorResponse) answer).getErrorCode());
         }
     }
 
     @Test
-    void peerOfAnotherEpochIsRejectedButStaysConnected() throws Exception {
+    void peerFromAnotherRecoveryEpochGetsNoVoteButStaysConnected() throws Exception {
         CompletableFuture<Struct> begun = new CompletableFuture<>();
         ControlPlane control = new ControlPlane(server);
         control.serve(RecoveryProtocol.BEGIN_EPOCH.name(), request -> begun);
@@ -451,10 +454,10 @@ public class NetworkTest {
         try (PeerNetwork client = new PeerNetwork(NODE)) {
             CompletableFuture<Struct> answer =
                     new ControlPlane(client).ask(at, RecoveryProtocol.BEGIN_EPOCH.name(), Fields.of());
-            assertEquals(7, ((ErrorResponse) ask(client, vote("127.0.0.1:5"))).getErrorCode());
+            assertEquals(7, ((ErrorResponse) send(client, vote("127.0.0.1:5"))).getErrorCode());
             server.renew(AUTHORITY.issue("127.0.0.1", 1));
             assertEquals(
-                    RaftError.EPERM.getNumber(), ((ErrorResponse) ask(client, vote("127.0.0.1:5"))).getErrorCode());
+                    RaftError.EPERM.getNumber(), ((ErrorResponse) send(client, vote("127.0.0.1:5"))).getErrorCode());
             begun.complete(Fields.of("last", 3));
             assertEquals(3, Fields.number(answer.get(), "last"));
         }
@@ -462,17 +465,19 @@ public class NetworkTest {
 
     @Test
     void nodesSupportIpv6Addresses() throws Exception {
-        assumeTrue(NetworkInterface.getByInetAddress(InetAddress.getByName("::1")) != null, "this machine has none");
+        assumeTrue(
+                NetworkInterface.getByInetAddress(InetAddress.getByName("::1")) != null,
+                "this host has no IPv6 loopback address");
         close();
         PeerId self = NodeFile.address("[::1]:" + at.getPort());
         NodeIdentity node = AUTHORITY.issue(self.getIp());
         server = new PeerNetwork(node);
         server.introduced(self.getEndpoint());
         listener = new PeerServer(server, self.getEndpoint());
-        listener.registerProcessor(new Answering(RequestVoteRequest.class.getName()));
+        listener.registerProcessor(new FixedResponder(RequestVoteRequest.class.getName()));
         listener.init(null);
         try (PeerNetwork client = new PeerNetwork(node)) {
-            Message answer = begin(client, self.getEndpoint(), vote(self.toString()), TIMEOUT_MILLIS)
+            Message answer = sendAsync(client, self.getEndpoint(), vote(self.toString()), TIMEOUT_MILLIS)
                     .get();
             assertEquals(7, ((ErrorResponse) answer).getErrorCode());
         }
@@ -480,14 +485,14 @@ public class NetworkTest {
 
     @Test
     void certificateFromAnotherCaIsRejected() throws Exception {
-        NodeIdentity stranger = CertificateAuthority.create().issue("127.0.0.1");
-        NodeIdentity trusting = new NodeIdentity(stranger.certificate(), stranger.key(), NODE.authority());
+        NodeIdentity foreign = CertificateAuthority.create().issue("127.0.0.1");
+        NodeIdentity trusting = new NodeIdentity(foreign.certificate(), foreign.key(), NODE.authority());
         try (PeerNetwork client = new PeerNetwork(trusting)) {
-            assertThrows(Exception.class, () -> ask(client, PING));
+            assertThrows(Exception.class, () -> send(client, PING));
         }
-        NodeIdentity doubting = new NodeIdentity(NODE.certificate(), NODE.key(), stranger.authority());
+        NodeIdentity doubting = new NodeIdentity(NODE.certificate(), NODE.key(), foreign.authority());
         try (PeerNetwork client = new PeerNetwork(doubting)) {
-            assertThrows(ExecutionException.class, () -> ask(client, PING));
+            assertThrows(ExecutionException.class, () -> send(client, PING));
         }
     }
 
@@ -502,7 +507,7 @@ public class NetworkTest {
     }
 
     @Test
-    void secretWithoutCertificateOnlyAllowsJoining() throws Exception {
+    void invitationWithoutACertificateAllowsOnlyJoinRequests() throws Exception {
         PeerId self = new PeerId("127.0.0.1", at.getPort());
         Invitation invitation = Invitation.of(AUTHORITY, self, "", Instant.now());
         ControlPlane control = new ControlPlane(server);
@@ -521,7 +526,7 @@ public class NetworkTest {
                             "a"));
             assertThrows(ExecutionException.class, () -> asking.ask(at, MembershipProtocol.REMOVE.name(), Fields.of())
                     .get());
-            assertThrows(Exception.class, () -> ask(client, PING));
+            assertThrows(Exception.class, () -> send(client, PING));
         }
         Invitation elsewhere = Invitation.of(CertificateAuthority.create(), self, "", Instant.now());
         try (PeerNetwork client = new PeerNetwork(null, elsewhere.forClient())) {
@@ -535,8 +540,8 @@ public class NetworkTest {
     @Test
     void presentingTheCaCertificateDoesNotAuthenticateAServer() throws Exception {
         close();
-        NodeIdentity stranger = CertificateAuthority.create().issue("127.0.0.1");
-        listen(new NodeIdentity(stranger.certificate(), stranger.key(), NODE.authority()));
+        NodeIdentity foreign = CertificateAuthority.create().issue("127.0.0.1");
+        listen(new NodeIdentity(foreign.certificate(), foreign.key(), NODE.authority()));
         Invitation invitation = Invitation.of(AUTHORITY, new PeerId("127.0.0.1", at.getPort()), "", Instant.now());
         try (PeerNetwork client = new PeerNetwork(null, invitation.forClient())) {
             CompletableFuture<?> ready = client.link(at).ready();
@@ -545,7 +550,7 @@ public class NetworkTest {
     }
 
     @Test
-    void secretExpiresAfterADay() {
+    void invitationSecretIsRejectedIfExpiredOrModified() {
         PeerId self = new PeerId("127.0.0.1", 1);
         Instant now = Instant.now();
         byte[] secret = Invitation.of(AUTHORITY, self, "10.0.0.1:2:3", now).secret();
@@ -563,10 +568,10 @@ public class NetworkTest {
     }
 
     @Test
-    void unknownMessageTypesAreNotSent() throws Exception {
+    void rpcWithAnUnknownMessageTypeIsRejectedBeforeSending() throws Exception {
         try (PeerNetwork client = new PeerNetwork(NODE)) {
             // A call that has to wait for the version check of a new connection fails through its callback.
-            Exception failure = assertThrows(Exception.class, () -> ask(client, BoolValue.of(true)));
+            Exception failure = assertThrows(Exception.class, () -> send(client, BoolValue.of(true)));
             Throwable cause = failure instanceof ExecutionException ? failure.getCause() : failure;
             assertEquals(IllegalArgumentException.class, cause.getClass());
         }

@@ -15,7 +15,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The files that a node keeps outside its stores survive a power cut. */
+/** Tests that the files a node keeps outside its stores survive a power loss. */
 class NodeDurabilityTest {
 
     private final PowerCut disk = new PowerCut();
@@ -29,14 +29,14 @@ class NodeDurabilityTest {
     }
 
     @Test
-    void smallFile() throws IOException {
+    void nodeMetadataFileSurvivesPowerLoss() throws IOException {
         DurableFiles.write(disk.at(root.resolve("run")), "number = 1");
         assertEquals(Map.of("number", "1"), SmallFile.read(root.resolve("run")));
         assertDurable();
     }
 
     @Test
-    void creationAndRemovalOfAShard() throws IOException {
+    void shardDirectoryCreationAndDeletionSurvivePowerLoss() throws IOException {
         ShardDirectories shards = new ShardDirectories(disk.at(root));
         shards.commit(1, shards.stage(1, PeerId.parsePeer("127.0.0.1:1:2")));
         assertDurable();
@@ -45,7 +45,7 @@ class NodeDurabilityTest {
     }
 
     @Test
-    void certificateAuthority() throws IOException {
+    void certificateAuthorityFilesAreFsynced() throws IOException {
         CertificateAuthority.create().write(disk.at(root));
         assertEquals(Set.of(root), disk.unforced(), "the caller fsyncs the directory by renaming it");
     }

@@ -52,30 +52,30 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(600)
 class NodeLossTest extends TestNodes {
 
-    /** Two regions have recovered without a third, and without each other. */
+    /** Two regions have each run quorum recovery without knowing about the other. */
     @Test
-    void onlyOneOfTwoRecoveredPartsSurvives() throws Exception {
-        beginAnew();
+    void smallerSideStopsWhenBothSidesOfAPartitionRecoverQuorum() throws Exception {
+        useFreshCluster();
         ClusterService node = nodes.get(0);
         String self = node.member().self().toString();
         List<String> others = List.of("127.0.0.1:1:5", "127.0.0.1:2:6");
-        Struct begun = MembershipTest.ask(
+        Struct begun = MembershipTest.send(
                 node,
                 node,
                 RecoveryProtocol.BEGIN_EPOCH.name(),
                 Fields.of("epoch", 1, "members", List.of(self), "lost", others));
         assertTrue(begun.containsFields("last"));
         Struct smaller = Fields.of("epoch", 1, "members", List.of("a:1:5"), "lost", List.of(self, "b:2:6", "c:3:7"));
-        Struct unused = MembershipTest.ask(node, node, StateProtocol.STATE.name(), smaller);
+        Struct unused = MembershipTest.send(node, node, StateProtocol.STATE.name(), smaller);
         assertFalse(node.health().problems().toString().contains("recovered without"));
         Struct larger = Fields.of("epoch", 1, "members", others, "lost", List.of(self));
-        Struct unusedToo = MembershipTest.ask(node, node, StateProtocol.STATE.name(), larger);
+        Struct unusedToo = MembershipTest.send(node, node, StateProtocol.STATE.name(), larger);
         until(() -> node.health().problems().toString().contains("recovered without this node"));
     }
 
     @Test
-    void restoredClusterForgetsTheOriginalNodes() throws Exception {
-        beginAnew();
+    void clusterRestoredFromACheckpointDropsTheOldRegionAssignments() throws Exception {
+        useFreshCluster();
         Map<String, String> regions = new TreeMap<>(Map.of("127.0.0.1:1:5", "us"));
         run(0, new Put(Regions.KEY, new Regions(0, "us", "127.0.0.2:1:6", regions).encode()));
         Path backup = nodes.get(0).checkpoint().join().directory();
@@ -90,11 +90,11 @@ class NodeLossTest extends TestNodes {
         }
     }
 
-    /** They respond at the addresses of the lost nodes but have no data. */
+    /** The peers respond at the addresses of the lost nodes but have no data. */
     @Test
     @Tag("long")
-    void oneNodesDataSufficesIfTheOthersReturnEmpty() throws Exception {
-        beginAnew();
+    void quorumIsRecoveredFromOneNodeIfItsPeersReturnWithEmptyDisks() throws Exception {
+        useFreshCluster();
         join();
         join();
         run(0, new Put(key("k"), "v".getBytes(US_ASCII)));
@@ -109,18 +109,18 @@ class NodeLossTest extends TestNodes {
                 nodes.add(open(node++));
             }
             until(() -> {
-                nanosAhead += 1_000_000_000;
+                monotonicOffsetNanos += 1_000_000_000;
                 return nodes.get(0).shards().home().contact().isLost();
             });
             PeerId self = nodes.get(0).member().self();
             Loss loss = client.recover(true);
             assertEquals(List.of(self.getEndpoint().toString()), loss.nodes());
-            int sure = nodes.get(0).replicas(Consistency.QUORUM);
-            int voters = nodes.get(0).member().voters().size(); // one, unless the others joined quickly
-            assertTrue(sure <= voters / 2 + 1, "a write is not sure of " + sure + " replicas now");
+            int guaranteed = nodes.get(0).replicas(Consistency.QUORUM);
+            int voters = nodes.get(0).member().voters().size(); // one, unless the peers joined quickly
+            assertTrue(guaranteed <= voters / 2 + 1, "a quorum write cannot guarantee " + guaranteed + " replicas now");
         }
         awaitReady(0);
-        assertEquals(1, once(0, new Add(key("counter"), 1)));
+        assertEquals(1, runOnce(0, new Add(key("counter"), 1)));
         assertEquals(
                 "v",
                 new String(nodes.get(0).get(key("k"), Consistency.QUORUM).join().bytes(), US_ASCII));
@@ -132,13 +132,13 @@ class NodeLossTest extends TestNodes {
     /** One survivor was down when the other joined. */
     @Test
     @Tag("long")
-    void newerOfTwoSurvivorsWinsEvenIfNeverUpTogether() throws Exception {
-        foundFourAndStopTheLast();
+    void quorumRecoveryMustRunOnTheMoreUpToDateOfTwoSurvivors() throws Exception {
+        createFourNodesAndStopTheLast();
         ClusterBootstrap.join(directory.resolve("node4"), invitation, "127.0.0.1:" + NetworkTest.freePort());
         ClusterService newer = open(4);
         nodes.add(newer);
         until(() -> newer.health().ready());
-        assertEquals(1, once(3, new Add(key("k"), 1)));
+        assertEquals(1, runOnce(3, new Add(key("k"), 1)));
         until(() -> newer.get(key("k"), Consistency.ONE).join() != null);
         for (int i = 0; i < 3; i++) {
             nodes.remove(0).close();
@@ -146,17 +146,17 @@ class NodeLossTest extends TestNodes {
         // It may have been elected while its peers stopped, and as leader it would update the older node.
         until(() -> newer.shards().home().contact().isLost());
         nodes.add(open(3));
-        until(() -> recovery("node3", false).contains(address(newer) + " joined while this node was down"));
-        until(() -> recovery("node4", true).isEmpty());
+        until(() -> tryRecovery("node3", false).contains(address(newer) + " joined while this node was down"));
+        until(() -> tryRecovery("node4", true).isEmpty());
         awaitReady(0);
-        assertEquals(2, once(0, new Add(key("k"), 1)));
+        assertEquals(2, runOnce(0, new Add(key("k"), 1)));
     }
 
     /** The survivor does not know about the removal. */
     @Test
     @Tag("long")
-    void removedNodeThatStillRunsCountsAsLost() throws Exception {
-        foundFourAndStopTheLast();
+    void quorumRecoveryIgnoresARemovedNodeThatIsStillRunning() throws Exception {
+        createFourNodesAndStopTheLast();
         ClusterService removed = nodes.get(2);
         try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
             until(() -> AdmissionTest.isRemoved(client, address(removed)));
@@ -165,16 +165,16 @@ class NodeLossTest extends TestNodes {
         nodes.remove(0).close();
         nodes.remove(0).close();
         nodes.add(open(3));
-        until(() -> recovery("node3", true).isEmpty());
+        until(() -> tryRecovery("node3", true).isEmpty());
         awaitReady(1);
-        assertEquals(1, once(1, new Add(key("k"), 1)));
+        assertEquals(1, runOnce(1, new Add(key("k"), 1)));
     }
 
     /** All groups of a node share one log store, which is closed after a failure. */
     @Test
     @Tag("long")
-    void nodeReportsStatusEvenIfItsLogIsUnreadable() throws Exception {
-        foundTwoWithKeysInTwoShards();
+    void nodeReportsStatusEvenIfItsRaftLogIsUnreadable() throws Exception {
+        createTwoNodesWithKeysInTwoShards();
         nodes.remove(1).close();
         ClusterService node = nodes.get(0);
         until(() ->
@@ -187,8 +187,8 @@ class NodeLossTest extends TestNodes {
     /** For each heartbeat, a leader reads the term of its last entry under a lock that a failure would leak. */
     @Test
     @Tag("long")
-    void groupsRecoverAfterTheirLogIsClosed() throws Exception {
-        foundTwoWithKeysInTwoShards();
+    void raftGroupsResumeAfterTheSharedLogStoreIsClosed() throws Exception {
+        createTwoNodesWithKeysInTwoShards();
         nodes.forEach(node -> node.shards().home().context().node().log().close());
         for (int i = 0; i < 20; i++) {
             NamespacedKey key = key("k" + i);
@@ -200,20 +200,20 @@ class NodeLossTest extends TestNodes {
         }
     }
 
-    /** The same lookup, with that entry corrupted on disk. */
+    /** Covers the term lookup for heartbeats, with the last entry corrupted on disk. */
     @Test
     @Tag("long")
-    void leaderRecoversFromACorruptLastEntry() throws Exception {
-        beginAnew();
+    void leaderRecoversFromACorruptLastLogEntry() throws Exception {
+        useFreshCluster();
         grow(2);
         until(() -> leader().member().voters().size() == 2);
         ClusterService leader = leader();
         Path root = leader.shards().home().context().root();
         String value = "what a disk is going to change";
         nodes.remove(leader); // If it hangs, closing it would hang the build.
-        long unused = once(leader, new Put(key("k"), value.getBytes(US_ASCII)));
+        long unused = runOnce(leader, new Put(key("k"), value.getBytes(US_ASCII)));
         assertEquals(2, leader.replicas(2, 60_000).join());
-        damage(root.resolve("log"), value);
+        corrupt(root.resolve("log"), value);
         long index = leader.member().firstEntry() + leader.member().logEntries() - 1;
         // Unless another entry has been appended since, or the leader has changed.
         until(() -> !leader.shards().home().supervisor().damage().isEmpty()
@@ -221,13 +221,13 @@ class NodeLossTest extends TestNodes {
                 || !leader.member().isLeader());
         CompletableFuture.runAsync(() -> {
                     try (leader) {
-                        assertEquals(1, once(leader, new Add(key("counter"), 1)));
+                        assertEquals(1, runOnce(leader, new Add(key("counter"), 1)));
                     }
                 })
                 .get(1, TimeUnit.MINUTES);
     }
 
-    private static void damage(Path store, String value) throws IOException {
+    private static void corrupt(Path store, String value) throws IOException {
         try (DirectoryStream<Path> segments = Files.newDirectoryStream(store, "*.seg")) {
             for (Path segment : segments) {
                 int place = Files.readString(segment, ISO_8859_1).lastIndexOf(value);
@@ -239,7 +239,7 @@ class NodeLossTest extends TestNodes {
                 }
             }
         }
-        throw new AssertionError("no segment has it");
+        throw new AssertionError("no segment contains the value");
     }
 
     private static boolean succeeds(Supplier<CompletableFuture<?>> request) {
@@ -253,16 +253,16 @@ class NodeLossTest extends TestNodes {
     /** With a 100 ms timeout, distant nodes would never finish an election. */
     @Test
     @Tag("long")
-    void failedElectionsIncreaseTheTimeout() throws Exception {
-        beginAnew();
+    void failedElectionsIncreaseTheElectionTimeout() throws Exception {
+        useFreshCluster();
         grow(2);
-        divide(2);
+        splitInto(2);
         nodes.remove(1).close();
-        Node engine = NodeManager.getInstance()
+        Node raftNode = NodeManager.getInstance()
                 .get("shard-2", nodes.get(0).shards().local(2).member().self());
-        until(() -> engine.getOptions().getElectionTimeoutMs() == 1_000);
+        until(() -> raftNode.getOptions().getElectionTimeoutMs() == 1_000);
         nodes.add(open(1));
-        assertEquals(1, once(0, new Add(key("k"), 1)));
+        assertEquals(1, runOnce(0, new Add(key("k"), 1)));
     }
 
     /** Under load, an election may outlast the write timeout. */
@@ -270,24 +270,24 @@ class NodeLossTest extends TestNodes {
         until(() -> nodes.get(node).health().ready());
     }
 
-    private void foundFourAndStopTheLast() throws Exception {
-        beginAnew();
+    private void createFourNodesAndStopTheLast() throws Exception {
+        useFreshCluster();
         grow(4);
         until(() -> nodes.get(3).member().voters().size() == 4);
         nodes.remove(3).close();
     }
 
-    private void foundTwoWithKeysInTwoShards() throws Exception {
-        beginAnew();
+    private void createTwoNodesWithKeysInTwoShards() throws Exception {
+        useFreshCluster();
         grow(2);
-        divide(2);
+        splitInto(2);
         for (int i = 0; i < 20; i++) {
-            assertEquals(1, once(0, new Add(key("k" + i), 1)));
+            assertEquals(1, runOnce(0, new Add(key("k" + i), 1)));
         }
     }
 
     /** Returns why a node rejects quorum recovery, or an empty string if it accepts. */
-    private String recovery(String node, boolean confirmed) {
+    private String tryRecovery(String node, boolean confirmed) {
         try (ClusterClient client = new ClusterClient(directory.resolve(node))) {
             Loss unused = client.recover(confirmed);
             return "";
@@ -301,9 +301,9 @@ class NodeLossTest extends TestNodes {
     /** A member still responds but has lost the state that it needs to vote. */
     @Test
     void clusterWithoutAQuorumCanBeRecovered() throws Exception {
-        beginAnew();
+        useFreshCluster();
         join();
-        assertEquals(1, once(0, new Add(key("k"), 1)));
+        assertEquals(1, runOnce(0, new Add(key("k"), 1)));
         assertEquals(2, nodes.get(0).replicas(2, 60_000).join());
         nodes.remove(1).close();
         until(() -> !nodes.get(0).member().hasLeader());
@@ -314,14 +314,14 @@ class NodeLossTest extends TestNodes {
         nodes.add(open(1));
         try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
             until(() -> {
-                nanosAhead += 1_000_000_000;
+                monotonicOffsetNanos += 1_000_000_000;
                 return nodes.get(0).shards().home().contact().silentMillis() > 30_000;
             });
             assertFalse(nodes.get(0).member().hasLeader());
             assertTrue(client.recover(true).nodes().contains(address(nodes.get(0))));
         }
         awaitReady(0);
-        assertEquals(2, once(0, new Add(key("k"), 1)));
+        assertEquals(2, runOnce(0, new Add(key("k"), 1)));
         // While catching up, it may learn that it has lost entries. It then stops and rejoins on its next start.
         MemberSupervisor emptied = nodes.get(1).shards().home().supervisor();
         until(() -> emptied.isStopped() || nodes.get(0).member().voters().size() == 2);
@@ -330,19 +330,19 @@ class NodeLossTest extends TestNodes {
         }
         awaitReady(1);
         until(() -> nodes.get(0).member().voters().size() == 2);
-        assertEquals(3, once(1, new Add(key("k"), 1)));
+        assertEquals(3, runOnce(1, new Add(key("k"), 1)));
     }
 
     /** The home group still has a leader in this case. */
     @Test
     @Tag("long")
     void shardThatLostItsMajorityCanBeRecovered() throws Exception {
-        beginAnew();
+        useFreshCluster();
         for (int node = 1; node < 5; node++) {
             join();
         }
-        divide(1);
-        assertEquals(1, once(0, new Add(key("counter"), 1)));
+        splitInto(1);
+        assertEquals(1, runOnce(0, new Add(key("counter"), 1)));
         // All five nodes have a replica at first. The map is written once the surplus replicas are gone.
         Supplier<List<PeerId>> placed =
                 () -> nodes.get(0).shards().map().shards().get(0).all();
@@ -361,9 +361,9 @@ class NodeLossTest extends TestNodes {
                         .orElseThrow()));
         nodes.removeAll(lost);
         try (ClusterClient client = new ClusterClient(left)) {
-            assertThrows(ServiceException.class, () -> client.recover(true), "nothing is lost yet");
+            assertThrows(ServiceException.class, () -> client.recover(true), "no node is down yet");
             lost.forEach(ClusterService::close);
-            awaitSilence(2);
+            awaitUnreachable(2);
             // A leader's last message may be processed after JRaft has given up on that leader.
             PeerId gone = placed.get().get(0);
             for (ClusterService node : nodes) {
@@ -382,14 +382,14 @@ class NodeLossTest extends TestNodes {
                     return false;
                 }
             });
-            insist(() -> assertEquals(2, client.recover(true).lost().size()));
+            retryUntilAccepted(() -> assertEquals(2, client.recover(true).lost().size()));
         }
         until(() -> nodes.get(0).shardList().get(0).isLed());
-        assertEquals(2, once(0, new Add(key("counter"), 1)));
+        assertEquals(2, runOnce(0, new Add(key("counter"), 1)));
         until(() -> {
             List<ShardInfo> shards = nodes.get(0).shardList();
             return shards.size() == 1 && shards.get(0).voters() == 3;
         });
-        assertEquals(3, once(1, new Add(key("counter"), 1)));
+        assertEquals(3, runOnce(1, new Add(key("counter"), 1)));
     }
 }

@@ -33,7 +33,7 @@ class NodeStatsTest {
     }
 
     @Test
-    void countersNeverDecreaseWhenReplicasComeAndGo() {
+    void nodeCountersNeverDecreaseWhenReplicasAreAddedOrRemoved() {
         try (Replica first = open("first");
                 Replica second = open("second")) {
             first.skipTo(1); // one put each
@@ -70,7 +70,7 @@ class NodeStatsTest {
 
     /** The meters are those of a single store, regardless of the number of replicas. */
     @Test
-    void metersStayRegisteredWhenReplicasComeAndGo() {
+    void nodeMetricsStayRegisteredWhenReplicasAreAddedOrRemoved() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         new StaveMetrics(stats::get, stats::health, "server").bindTo(registry);
         List<Meter> before = registry.getMeters();

@@ -40,18 +40,18 @@ import org.junit.jupiter.api.Timeout;
 class RegionsTest extends TestNodes {
 
     /** The tolerated clock skew. */
-    private static final int CLOCKS_DIFFER_MILLIS = 250;
+    private static final int CLOCK_SKEW_MILLIS = 250;
 
-    private boolean othersAreNowhere;
+    private boolean omitSecondaryRegion;
 
     @AfterEach
-    void beSomewhere() {
-        othersAreNowhere = false;
+    void resetRegions() {
+        omitSecondaryRegion = false;
     }
 
     @Override
     String region(int node) {
-        return node < 2 ? "us" : othersAreNowhere ? "" : "eu";
+        return node < 2 ? "us" : omitSecondaryRegion ? "" : "eu";
     }
 
     private String address(int node) {
@@ -59,7 +59,7 @@ class RegionsTest extends TestNodes {
     }
 
     /** Whether all nodes agree that these nodes are the voters and the rest are learners. */
-    private boolean vote(Integer... voters) {
+    private boolean votersAre(Integer... voters) {
         List<Integer> wanted = List.of(voters);
         return nodes.stream()
                 .allMatch(node -> node.members().size() == nodes.size()
@@ -83,36 +83,36 @@ class RegionsTest extends TestNodes {
 
     @Test
     @Tag("long")
-    void writesNeedOnlyThePrimaryRegionAndOthersReadLocally() throws Exception {
-        beginAnew();
+    void onlyThePrimaryRegionVotesAndOtherRegionsServeLocalReads() throws Exception {
+        useFreshCluster();
         join();
         join();
         join();
-        until(() -> vote(0, 1));
+        until(() -> votersAre(0, 1));
         for (int i = 1; i <= 20; i++) {
-            assertEquals(i, once(i, new Add(key("counter"), 1)));
+            assertEquals(i, runOnce(i, new Add(key("counter"), 1)));
         }
-        ClusterService far = nodes.get(3);
-        leaveGroup(far);
-        until(() -> vote(0, 1));
-        until(() -> "20".equals(text(far.get(key("counter"), Consistency.ONE).join())));
-        assertEquals("20", text(far.get(key("counter"), Consistency.QUORUM).join()));
-        assertEquals(2, far.replicas(Consistency.QUORUM));
-        assertEquals(4, far.replicas(Consistency.ALL));
+        ClusterService remote = nodes.get(3);
+        leaveGroup(remote);
+        until(() -> votersAre(0, 1));
+        until(() -> "20".equals(text(remote.get(key("counter"), Consistency.ONE).join())));
+        assertEquals("20", text(remote.get(key("counter"), Consistency.QUORUM).join()));
+        assertEquals(2, remote.replicas(Consistency.QUORUM));
+        assertEquals(4, remote.replicas(Consistency.ALL));
 
         try (ClusterClient client = new ClusterClient(directory.resolve("node3"))) {
             assertThrows(ServiceException.class, () -> client.primary("mars"));
-            AtomicBoolean over = new AtomicBoolean();
+            AtomicBoolean stop = new AtomicBoolean();
             CompletableFuture<Long> counting = CompletableFuture.supplyAsync(() -> {
                 long sum = 20;
-                while (!over.get()) {
+                while (!stop.get()) {
                     assertEquals(++sum, run((int) sum, new Add(key("counter"), 1)));
                 }
                 return sum;
             });
-            insist(() -> client.primary("eu"));
-            until(() -> vote(2, 3) || counting.isDone());
-            over.set(true);
+            retryUntilAccepted(() -> client.primary("eu"));
+            until(() -> votersAre(2, 3) || counting.isDone());
+            stop.set(true);
             long sum = counting.join();
             until(() -> client.members().stream().filter(MemberState::leads).count() == 1);
             nodes.get(0).close();
@@ -124,7 +124,7 @@ class RegionsTest extends TestNodes {
     /** Advances the clock until the leader counts as lost. */
     private void loseLeader() {
         until(() -> {
-            nanosAhead += 1_000_000_000;
+            monotonicOffsetNanos += 1_000_000_000;
             return nodes.stream()
                     .allMatch(node -> node.shards().home().contact().isLost());
         });
@@ -133,7 +133,7 @@ class RegionsTest extends TestNodes {
     /** Runs quorum recovery in the other region and returns what was lost. */
     private Loss recover() throws IOException {
         try (ClusterClient client = new ClusterClient(directory.resolve("node3"))) {
-            assertThrows(ServiceException.class, () -> client.recover(true), "a node leads");
+            assertThrows(ServiceException.class, () -> client.recover(true), "the cluster still has a leader");
             List<ClusterService> lost = List.copyOf(nodes.subList(0, 2));
             nodes.subList(0, 2).clear();
             lost.forEach(ClusterService::close);
@@ -162,14 +162,14 @@ class RegionsTest extends TestNodes {
 
     @Test
     @Tag("long")
-    void secondaryRegionTakesOverAndTheLostOneStaysOut() throws Exception {
-        beginAnew();
+    void secondaryRegionTakesOverAndTheOldPrimaryIsFenced() throws Exception {
+        useFreshCluster();
         join();
         join();
         join();
-        until(() -> vote(0, 1));
+        until(() -> votersAre(0, 1));
         for (int i = 1; i <= 20; i++) {
-            assertEquals(i, once(i, new Add(key("counter"), 1)));
+            assertEquals(i, runOnce(i, new Add(key("counter"), 1)));
         }
         run(0, new Add(key("other"), 1));
         assertEquals(4, nodes.get(0).replicas(4, 60_000).join());
@@ -177,11 +177,11 @@ class RegionsTest extends TestNodes {
 
         Loss loss = recover();
         assertEquals(0, loss.missing());
-        assertEquals(21, once(0, new Add(key("counter"), 1)));
+        assertEquals(21, runOnce(0, new Add(key("counter"), 1)));
         assertEquals(before, version("other"));
-        assertTrue(version("counter") > before + (1L << 40), "the lost nodes may have given the next ones");
-        until(() -> vote(0, 1)); // the survivors
-        assertEquals(22, once(1, new Add(key("counter"), 1)));
+        assertTrue(version("counter") > before + (1L << 40), "the lost nodes may have issued the next versions");
+        until(() -> votersAre(0, 1)); // the survivors
+        assertEquals(22, runOnce(1, new Add(key("counter"), 1)));
         // Otherwise a distant node could no longer join.
         until(() -> nodes.stream().noneMatch(node -> node.member().isCampaigning()));
 
@@ -197,25 +197,25 @@ class RegionsTest extends TestNodes {
             lost.forEach(ClusterService::close);
         }
         assertThrows(ServiceException.class, () -> open(0));
-        assertEquals(23, once(0, new Add(key("counter"), 1)));
+        assertEquals(23, runOnce(0, new Add(key("counter"), 1)));
         for (ClusterService node : nodes) {
             assertEquals("23", text(node.get(key("counter"), Consistency.QUORUM).join()));
         }
         nodes.get(1).close();
         nodes.set(1, open(3));
         until(() -> nodes.get(1).health().ready());
-        assertEquals(24, once(1, new Add(key("counter"), 1)));
+        assertEquals(24, runOnce(1, new Add(key("counter"), 1)));
     }
 
     @Test
     @Tag("long")
-    void singleNodeRecoversWithoutTheMajority() throws Exception {
-        beginAnew();
-        othersAreNowhere = true;
+    void oneSurvivorOfThreeVotersCanRunQuorumRecovery() throws Exception {
+        useFreshCluster();
+        omitSecondaryRegion = true;
         join();
         join();
-        until(() -> vote(0, 1, 2));
-        assertEquals(1, once(0, new Add(key("counter"), 1)));
+        until(() -> votersAre(0, 1, 2));
+        assertEquals(1, runOnce(0, new Add(key("counter"), 1)));
         assertEquals(3, nodes.get(0).replicas(3, 60_000).join());
         nodes.remove(0).close();
         nodes.remove(0).close();
@@ -223,41 +223,42 @@ class RegionsTest extends TestNodes {
         try (ClusterClient client = new ClusterClient(directory.resolve("node2"))) {
             assertEquals(2, client.recover(true).lost().size());
         }
-        until(() -> vote(0));
+        until(() -> votersAre(0));
         awaitReady(nodes);
-        assertEquals(2, once(0, new Add(key("counter"), 1)));
+        assertEquals(2, runOnce(0, new Add(key("counter"), 1)));
     }
 
     @Test
     @Tag("long")
     void shardsFailOverToTheSecondaryRegion() throws Exception {
-        beginAnew();
+        useFreshCluster();
         join();
         join();
         join();
-        until(() -> vote(0, 1));
-        divide(2);
+        until(() -> votersAre(0, 1));
+        splitInto(2);
         until(() -> isSettled(List.of(0, 1), List.of(2, 3)));
         // A dropped replica serves reads at 'one' until its node notices.
         until(() -> replicasInUse(2) + replicasInUse(3) == 2);
         long now = nodes.get(0).now();
-        long before = now - CLOCKS_DIFFER_MILLIS;
+        long before = now - CLOCK_SKEW_MILLIS;
         for (int i = 0; i < 20; i++) {
-            assertEquals(1, once(i, new Add(key("counter" + i), 1)));
+            assertEquals(1, runOnce(i, new Add(key("counter" + i), 1)));
         }
         // A log's wall-clock time may lag, especially after a leader change.
-        until(() -> once(0, new Add(key("later"), 1)) > 0 && latestInShards() >= now);
+        until(() -> runOnce(0, new Add(key("later"), 1)) > 0 && latestInShards() >= now);
         assertEquals(3, nodes.get(0).replicas(3, 60_000).join());
         for (int i = 0; i < 20; i++) {
-            ClusterService far = nodes.get(2 + i % 2);
-            assertEquals("1", text(far.get(key("counter" + i), Consistency.ONE).join()));
+            ClusterService remote = nodes.get(2 + i % 2);
+            assertEquals(
+                    "1", text(remote.get(key("counter" + i), Consistency.ONE).join()));
         }
         Loss loss = recover();
-        assertTrue(loss.last() >= before, "the shards have them, and not the group of all nodes");
+        assertTrue(loss.last() >= before, "the last write time should come from the shards, not the home group");
         assertEquals(List.of(), loss.shards());
         until(() -> isSettled(List.of(0, 1), List.of()));
         for (int i = 0; i < 20; i++) {
-            assertEquals(2, once(i, new Add(key("counter" + i), 1)));
+            assertEquals(2, runOnce(i, new Add(key("counter" + i), 1)));
             assertTrue(version("counter" + i) > 1L << 40);
         }
     }

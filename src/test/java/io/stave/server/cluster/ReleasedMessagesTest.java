@@ -94,7 +94,7 @@ class ReleasedMessagesTest {
     }
 
     @Test
-    void stateMessagesKeepTheirBytes() throws IOException {
+    void statusMessagesKeepTheirWireFormat() throws IOException {
         assertEquals(
                 List.of(),
                 exchange("state-anonymous", StateProtocol.STATE).report().replicas());
@@ -111,7 +111,7 @@ class ReleasedMessagesTest {
 
     /** Only these two messages have gained fields since release 0.3.0, which ignores them. */
     @Test
-    void reportsOnlyAddFieldsToThoseOfRelease030() throws IOException {
+    void statusMessagesFromRelease030RoundTripExceptForNewFields() throws IOException {
         Struct state = Struct.parseFrom(recorded("state-0.3.0.response"));
         StateResponse response = StateProtocol.STATE.response().apply(state);
         assertEquals(state, withoutAddedFields(response.encode()));
@@ -139,7 +139,7 @@ class ReleasedMessagesTest {
     }
 
     @Test
-    void membershipMessagesKeepTheirBytes() throws IOException {
+    void membershipMessagesKeepTheirWireFormat() throws IOException {
         assertEquals(new MemberStatus(true, false), exchange("add", MembershipProtocol.ADD));
         assertEquals("eu", request("is-member", MembershipProtocol.IS_MEMBER).region());
         assertEquals(new Removal("", true), exchange("remove", MembershipProtocol.REMOVE));
@@ -174,7 +174,7 @@ class ReleasedMessagesTest {
     }
 
     @Test
-    void forwardedRequestKeepsItsBytes() throws IOException {
+    void forwardedRequestKeepsItsWireFormat() throws IOException {
         Forwardable request = new Forwardable(Struct.parseFrom(recorded("find.request")));
         Struct sent = request.forward(
                         (node, name, fields) -> CompletableFuture.completedFuture(fields), new Endpoint("a", 1))
@@ -185,7 +185,7 @@ class ReleasedMessagesTest {
     }
 
     @Test
-    void replicaMessagesKeepTheirBytes() throws IOException {
+    void replicaMessagesKeepTheirWireFormat() throws IOException {
         assertEquals(new Empty(), exchange("host", ReplicaProtocol.HOST));
         assertEquals(new Empty(), exchange("lead", ReplicaProtocol.LEAD));
         assertEquals(new Done(true), exchange("add-replica", ReplicaProtocol.ADD));
@@ -198,7 +198,7 @@ class ReleasedMessagesTest {
     }
 
     @Test
-    void recoveryMessagesKeepTheirBytes() throws IOException {
+    void quorumRecoveryMessagesKeepTheirWireFormat() throws IOException {
         assertEquals(1, exchange("recover", RecoveryProtocol.RECOVER).nodes().size());
         LogId last = exchange("begin-epoch", RecoveryProtocol.BEGIN_EPOCH).id();
         assertTrue(last.getIndex() > last.getTerm());
@@ -208,7 +208,7 @@ class ReleasedMessagesTest {
     }
 
     @Test
-    void handOffMessagesKeepTheirBytes() throws IOException {
+    void hintedHandOffMessagesKeepTheirWireFormat() throws IOException {
         Item item = exchange("hand-offs", HandOffProtocol.LIST).items().get(0);
         assertEquals("late", item.refusal());
         assertEquals(new Done(false), exchange("decide-hand-off", HandOffProtocol.DECIDE));
@@ -218,7 +218,7 @@ class ReleasedMessagesTest {
     }
 
     @Test
-    void backupMessagesKeepTheirBytes() throws IOException {
+    void backupMessagesKeepTheirWireFormat() throws IOException {
         assertEquals(Step.STORED, exchange("backup", BackupProtocol.BACKUP).step());
         assertFields(
                 ShareStatus.failed("r", "p"), ShareStatus::decode, "step", "FAILED", "reason", "r", "problem", "p");

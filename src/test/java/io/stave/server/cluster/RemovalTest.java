@@ -13,18 +13,18 @@ import org.junit.jupiter.api.Test;
 class RemovalTest {
 
     @Test
-    void errorSaysOnceThatTheNodeMayStillLeave() {
+    void failedNodeRemovalWarnsOnceThatTheNodeMayStillLeave() {
         String why = "no other node has taken over leadership yet";
         ServiceException told =
                 MembershipService.mayLeave(new CompletionException(new ServiceException(Reason.UNAVAILABLE, why)));
         String message = String.valueOf(told.getMessage());
         assertTrue(message.startsWith(why) && message.contains("may leave"), message);
         assertEquals(Reason.UNAVAILABLE, told.reason());
-        assertEquals(message, MembershipService.mayLeave(told).getMessage(), "the next leader has said so already");
+        assertEquals(message, MembershipService.mayLeave(told).getMessage(), "the warning should not be added twice");
     }
 
     @Test
-    void hintFromAnOlderLeaderIsNotRepeated() {
+    void removalWarningFromAnOlderReleaseIsNotDuplicated() {
         String released = "no other node takes the lead now. If the node is still joining, it may leave all the same;"
                 + " 'stave cluster status' shows that";
         ServiceException forwarded = new ServiceException(Reason.UNAVAILABLE, released);

@@ -65,7 +65,7 @@ class ReplicationTest {
     private NamespacedKey counter;
 
     @BeforeAll
-    static void found() throws Exception {
+    static void createCluster() throws Exception {
         invitation = ClusterBootstrap.create(directory.resolve("node0"), address());
         open(0);
         for (int node = 1; node < NODES; node++) {
@@ -132,7 +132,7 @@ class ReplicationTest {
 
     /** For long loops, in which a stall may cause a leader change. */
     private static Result once(int node, Command command) {
-        return TestNodes.resultOnce(OPEN.get(node), command);
+        return TestNodes.executeOnce(OPEN.get(node), command);
     }
 
     private static String text(int node, NamespacedKey key) {
@@ -165,7 +165,7 @@ class ReplicationTest {
     }
 
     @Test
-    void conditionsAndIncrementsApplyExactlyOnce() {
+    void conditionalPutsAndIncrementsApplyExactlyOnceAcrossNodes() {
         List<CompletableFuture<Outcome>> sums = new ArrayList<>();
         List<CompletableFuture<Outcome>> firsts = new ArrayList<>();
         for (int i = 0; i < 600; i++) {
@@ -244,30 +244,32 @@ class ReplicationTest {
         adds.forEach(CompletableFuture::join); // must not throw
         assertEquals("300", text(other, key("adds")));
         run(other, new Put(counter, bytes("2")));
-        ClusterService past = OPEN.get(leader);
-        assertThrows(CompletionException.class, () -> past.member().upToDate().join());
-        assertEquals("1", new String(past.get(counter, Consistency.ONE).join().bytes(), US_ASCII));
-        assertTrue(past.count(Namespace.of(test), Consistency.ONE).join() > 0);
+        ClusterService oldLeader = OPEN.get(leader);
+        assertThrows(
+                CompletionException.class, () -> oldLeader.member().upToDate().join());
+        assertEquals(
+                "1", new String(oldLeader.get(counter, Consistency.ONE).join().bytes(), US_ASCII));
+        assertTrue(oldLeader.count(Namespace.of(test), Consistency.ONE).join() > 0);
         ServiceTransaction reads = new ServiceTransaction(
                 List.of(new Command.Get(counter), new Command.Get(key("none"))), List.of(), false, null);
-        List<Result> results = past.execute(reads, Consistency.ONE).join().results();
+        List<Result> results = oldLeader.execute(reads, Consistency.ONE).join().results();
         assertEquals("1", new String(results.get(0).value().bytes(), US_ASCII));
         assertEquals(Result.Status.ABSENT, results.get(1).status());
         long since = (System.nanoTime() - cut) / 1_000_000;
-        assertTrue(past.lag() >= since, "it knows for how long it may have missed writes");
-        past.close();
+        assertTrue(oldLeader.lag() >= since, "the lag should cover the time since the partition");
+        oldLeader.close();
         open(leader);
         assertEquals("2", text(leader, counter));
     }
 
     @Test
     @Tag("long")
-    void lagOfANodeStartedAloneIncludesItsDowntime() throws IOException {
+    void replicationLagOfANodeRestartedAloneIncludesItsDowntime() throws IOException {
         close();
         long end = System.nanoTime();
         open(0);
         long since = (System.nanoTime() - end) / 1_000_000;
-        assertTrue(OPEN.get(0).lag() >= since, "it may have missed writes since its end");
+        assertTrue(OPEN.get(0).lag() >= since, "the lag should cover the downtime");
         for (int node = 1; node < NODES; node++) {
             open(node);
         }
@@ -276,24 +278,24 @@ class ReplicationTest {
 
     @Test
     @Tag("long")
-    void nodeWithAFailedStoreServesNothingStaleAndRecovers() {
+    void followerWithAFailedStoreRecoversWithoutServingStaleReads() {
         int follower = (leader() + 1) % NODES;
         run(follower, new Put(counter, bytes("1")));
         OPEN.get(follower).member().replica().close();
         for (int i = 2; i < 50; i++) {
             once((follower + 1) % NODES, new Put(counter, bytes("" + i)));
         }
-        assertEquals("49", text(follower, counter), "it waits until the node has it");
+        assertEquals("49", text(follower, counter), "the read should wait for the follower to catch up");
     }
 
     @Test
     @Tag("long")
-    void consistencyAllReportsTheMissingReplica() throws IOException {
-        int away = (leader() + 1) % NODES;
-        ClusterService node = OPEN.get((away + 1) % NODES);
+    void writeAtConsistencyAllFailsAndNamesTheUnreachableReplica() throws IOException {
+        int down = (leader() + 1) % NODES;
+        ClusterService node = OPEN.get((down + 1) % NODES);
         assertEquals(3, node.replicas(3, 60_000).join());
-        String address = OPEN.get(away).member().self().getEndpoint().toString();
-        OPEN.remove(away).close();
+        String address = OPEN.get(down).member().self().getEndpoint().toString();
+        OPEN.remove(down).close();
         CompletableFuture<Outcome> all = node.execute(ServiceTransaction.of(new Add(counter, 1)), Consistency.ALL);
         assertEquals(2, node.replicas(2, 60_000).join());
         assertEquals(2, node.replicas(3, 100).join());
@@ -301,12 +303,12 @@ class ReplicationTest {
                 assertThrows(CompletionException.class, all::join).getCause();
         assertEquals(Reason.OUTCOME_UNKNOWN, missing.reason());
         assertEquals("written, but " + address + " has not confirmed it", missing.getMessage());
-        open(away);
-        assertEquals("1", text(away, counter));
+        open(down);
+        assertEquals("1", text(down, counter));
     }
 
     @Test
-    void namespaceQuotaIsEnforced() {
+    void namespaceQuotaIsEnforcedOnEveryNode() {
         NamespacedKey first = NamespacedKey.of(Namespace.of("small"), bytes("first"));
         run(0, new Put(first, new byte[6_000]));
         run(1, new Put(first, new byte[7_000]));
@@ -343,15 +345,15 @@ class ReplicationTest {
     }
 
     @Test
-    void keysExpireWithoutFurtherWrites() {
-        NamespacedKey passing = key("passing");
+    void keysExpireInAClusterThatReceivesNoWrites() {
+        NamespacedKey expiring = key("passing");
         long before = System.nanoTime();
-        run(0, new Put(passing, bytes("v"), null, Command.in(1_000), Condition.NONE, false));
-        var unused = OPEN.get(0).get(passing, Consistency.QUORUM).join(); // now this node has applied the write
-        TestNodes.until(() -> OPEN.get(0).get(passing, Consistency.ONE).join() == null);
+        run(0, new Put(expiring, bytes("v"), null, Command.in(1_000), Condition.NONE, false));
+        var unused = OPEN.get(0).get(expiring, Consistency.QUORUM).join(); // now this node has applied the write
+        TestNodes.until(() -> OPEN.get(0).get(expiring, Consistency.ONE).join() == null);
         assertTrue(System.nanoTime() - before >= TimeUnit.SECONDS.toNanos(1));
-        TestNodes.until(() -> text(0, passing) == null); // the read advances log time
-        assertNull(text(2, passing));
+        TestNodes.until(() -> text(0, expiring) == null); // the read advances log time
+        assertNull(text(2, expiring));
     }
 
     @Test
@@ -378,7 +380,7 @@ class ReplicationTest {
 
     @Test
     @Tag("long")
-    void nodeJoinsWithAnEmptyDisk() throws IOException {
+    void newNodeCatchesUpFromASnapshotAfterLogCompaction() throws IOException {
         int leader = leader();
         for (int i = 0; i < 2; i++) {
             // The second snapshot truncates the log up to the first.

@@ -53,37 +53,37 @@ import org.junit.jupiter.api.Timeout;
 @TestMethodOrder(OrderAnnotation.class)
 class ShardReplicasTest extends TestNodes {
 
-    private static final int MANY_POLLS = 100_000;
+    private static final int MAX_POLLS = 100_000;
 
     private String address(int node) {
         return nodes.get(node).member().self().getEndpoint().toString();
     }
 
-    private void divideOnce() throws IOException {
-        if (!has(nodes.get(0), 2)) {
-            divide(1);
+    private void ensureSharded() throws IOException {
+        if (!hasShard(nodes.get(0), 2)) {
+            splitInto(1);
         }
     }
 
-    private static boolean has(ClusterService node, int shard) {
+    private static boolean hasShard(ClusterService node, int shard) {
         return node.shards().here().stream().anyMatch(one -> one.context().number() == shard);
     }
 
     /** Sends a replica change to a node, as the coordinator does. Returns once earlier changes are done too. */
-    private void tell(int node, ControlRpc<ReplicaChange, ?> what, int shard) {
-        tell(node, what, shard, address(node) + ":7");
+    private void sendChange(int node, ControlRpc<ReplicaChange, ?> rpc, int shard) {
+        sendChange(node, rpc, shard, address(node) + ":7");
     }
 
-    private void tell(int node, ControlRpc<ReplicaChange, ?> what, int shard, String name) {
+    private void sendChange(int node, ControlRpc<ReplicaChange, ?> rpc, int shard, String name) {
         var unused = new ControlPlane(nodes.get(node).network())
                 .ask(
                         nodes.get(node).member().self().getEndpoint(),
-                        what,
+                        rpc,
                         new ReplicaChange(shard, PeerId.parsePeer(name), false))
                 .join();
     }
 
-    private LocalShard here(int shard) {
+    private LocalShard localShard(int shard) {
         return nodes.get(0).shards().here().stream()
                 .filter(one -> one.context().number() == shard)
                 .findFirst()
@@ -92,28 +92,29 @@ class ShardReplicasTest extends TestNodes {
 
     /** A coordinator's request may arrive after its plan has changed. */
     @Test
-    void replicaIsDeletedOnlyIfUnneededAndNamedInTheRequest() throws Exception {
-        divideOnce();
-        until(() ->
-                has(nodes.get(0), 2) && here(2).isMember() && here(2).member().hasLeader());
-        tell(0, ReplicaProtocol.DROP, 2, here(2).context().self().toString());
-        assertTrue(has(nodes.get(0), 2), "its leader counts on it");
-        tell(0, ReplicaProtocol.HOST, 99);
-        tell(0, ReplicaProtocol.DROP, 99, address(0) + ":8");
-        LocalShard empty = here(99);
+    void dropRequestIsIgnoredIfTheReplicaIsNeededOrItsIdDiffers() throws Exception {
+        ensureSharded();
+        until(() -> hasShard(nodes.get(0), 2)
+                && localShard(2).isMember()
+                && localShard(2).member().hasLeader());
+        sendChange(0, ReplicaProtocol.DROP, 2, localShard(2).context().self().toString());
+        assertTrue(hasShard(nodes.get(0), 2), "the replica is still a member of its group");
+        sendChange(0, ReplicaProtocol.HOST, 99);
+        sendChange(0, ReplicaProtocol.DROP, 99, address(0) + ":8");
+        LocalShard empty = localShard(99);
         assertThrows(
                 CompletionException.class,
                 () -> empty.read(Consistency.ONE, Replica::applied).join(),
-                "it has no data yet");
-        tell(0, ReplicaProtocol.DROP, 99);
-        assertFalse(has(nodes.get(0), 99));
+                "the replica has no data yet");
+        sendChange(0, ReplicaProtocol.DROP, 99);
+        assertFalse(hasShard(nodes.get(0), 99));
     }
 
     /** It would have forgotten what it acknowledged, and could help elect a leader that lacks those entries. */
     @Test
     @Tag("long")
-    void droppedReplicaIsNotRecreated() throws Exception {
-        beginAnew();
+    void droppedReplicaIsNotRecreatedAfterARestart() throws Exception {
+        useFreshCluster();
         join();
         join();
         join();
@@ -131,25 +132,25 @@ class ShardReplicasTest extends TestNodes {
                 .orElseThrow();
         int late = spare == 1 ? 2 : 1; // Not the first node, which the test queries for the shards.
         nodes.get(late).close();
-        ask(1);
-        until(() -> has(nodes.get(spare), 2));
-        until(() -> !has(nodes.get(spare), 2));
+        requestSplit(1);
+        until(() -> hasShard(nodes.get(spare), 2));
+        until(() -> !hasShard(nodes.get(spare), 2));
         // While one child is missing, all can still be recreated from the parent's data.
         assertFalse(nodes.get(spare).member().replica().offspring().isEmpty());
         restart(spare);
-        tell(spare, ReplicaProtocol.DROP, 99);
-        tell(spare, ReplicaProtocol.DROP, 99);
-        assertFalse(has(nodes.get(spare), 2));
+        sendChange(spare, ReplicaProtocol.DROP, 99);
+        sendChange(spare, ReplicaProtocol.DROP, 99);
+        assertFalse(hasShard(nodes.get(spare), 2));
         nodes.set(late, open(late));
-        until(() -> has(nodes.get(late), 2));
-        assertEquals(1, once(spare, new Add(key("a"), 1)));
+        until(() -> hasShard(nodes.get(late), 2));
+        assertEquals(1, runOnce(spare, new Add(key("a"), 1)));
     }
 
     /** A key may have expired in the parent's data although the child shard has extended its expiry. */
     @Test
     @Tag("long")
-    void returningNodeHasKeysWhoseExpiryWasExtended() throws Exception {
-        beginAnew();
+    void nodeDownDuringASplitKeepsKeysWhoseTtlWasLaterExtended() throws Exception {
+        useFreshCluster();
         join();
         join();
         long soon = System.currentTimeMillis() + TimeUnit.MINUTES.toMillis(10);
@@ -157,11 +158,11 @@ class ShardReplicasTest extends TestNodes {
         run(0, new Put(key("other"), new byte[] {1}));
         assertNotNull(nodes.get(2).get(key("kept"), Consistency.QUORUM).join());
         nodes.get(2).close();
-        ask(1);
-        until(() -> has(nodes.get(0), 2) && has(nodes.get(1), 2));
-        once(0, new SetExpiry(key("kept"), Value.NEVER, SetExpiry.When.ALWAYS));
-        ahead = TimeUnit.MINUTES.toMillis(20);
-        nanosAhead = TimeUnit.MINUTES.toNanos(20);
+        requestSplit(1);
+        until(() -> hasShard(nodes.get(0), 2) && hasShard(nodes.get(1), 2));
+        runOnce(0, new SetExpiry(key("kept"), Value.NEVER, SetExpiry.When.ALWAYS));
+        wallClockOffsetMillis = TimeUnit.MINUTES.toMillis(20);
+        monotonicOffsetNanos = TimeUnit.MINUTES.toNanos(20);
         // A read that finds log time out of date appends an entry.
         until(() -> nodes.get(0)
                 .shards()
@@ -175,29 +176,29 @@ class ShardReplicasTest extends TestNodes {
             store.merge();
         }
         nodes.set(2, open(2));
-        until(() -> has(nodes.get(2), 2) && nodes.get(2).health().ready());
+        until(() -> hasShard(nodes.get(2), 2) && nodes.get(2).health().ready());
         assertNotNull(nodes.get(2).get(key("kept"), Consistency.QUORUM).join());
     }
 
     @Test
     @Tag("long")
-    void peersServeRequestsWhileAReplicaHasNoData() throws Exception {
-        beginAnew();
+    void nodeWithAnEmptyReplicaForwardsReadsToItsPeers() throws Exception {
+        useFreshCluster();
         run(0, new Put(key("a"), new byte[] {1}));
         join();
-        divide(1);
+        splitInto(1);
         join();
-        until(() -> has(nodes.get(2), 2) && isMember(2));
+        until(() -> hasShard(nodes.get(2), 2) && isMember(2));
         join();
-        tell(3, ReplicaProtocol.HOST, 2);
-        assertTrue(has(nodes.get(3), 2));
+        sendChange(3, ReplicaProtocol.HOST, 2);
+        assertTrue(hasShard(nodes.get(3), 2));
         assertNotNull(nodes.get(3).get(key("a"), Consistency.ONE).join());
         assertNotNull(nodes.get(3).get(key("a"), Consistency.QUORUM).join());
         // The surplus fourth replica will be dropped. Until then it must not campaign, which would abort a transfer.
         for (LocalShard shard : nodes.get(3).shards().here()) {
             until(() -> {
                 assertFalse(shard.member().isCampaigning());
-                return !has(nodes.get(3), 2);
+                return !hasShard(nodes.get(3), 2);
             });
         }
     }
@@ -208,12 +209,12 @@ class ShardReplicasTest extends TestNodes {
 
     @Test
     @Tag("long")
-    void singleNodeFindsItsShardsAmongCrashLeftovers() throws Exception {
-        beginAnew();
+    void nodeOpensItsShardsDespiteEmptyDirectoriesLeftByACrash() throws Exception {
+        useFreshCluster();
         for (int i = 0; i < 10; i++) {
             run(0, new Put(key("key" + i), new byte[] {1}));
         }
-        divide(3);
+        splitInto(3);
         nodes.get(0).close();
         for (int i = 10; i < 30; i++) {
             Files.createDirectory(NodeDirectory.of(directory.resolve("node0"))
@@ -228,10 +229,10 @@ class ShardReplicasTest extends TestNodes {
 
     /** Simulates a full disk or a file that is in use. */
     @Test
-    void failedReplicaOpenIsRetried() throws Exception {
+    void replicaThatFailsToOpenIsRetried() throws Exception {
         run(0, new Put(key("a"), new byte[] {1}));
-        divideOnce();
-        until(() -> has(nodes.get(0), 2));
+        ensureSharded();
+        until(() -> hasShard(nodes.get(0), 2));
         nodes.get(0).close();
         Path replica = NodeDirectory.of(directory.resolve("node0")).resolve("shards/2");
         try (Stave inUse = Stave.open(ReplicaStateMachine.data(replica))) {
@@ -248,31 +249,31 @@ class ShardReplicasTest extends TestNodes {
     /** Simulates a full disk, on which the parent's data temporarily cannot be opened either. */
     @Test
     @Order(1) // needs a cluster without shards
-    void failedReplicaCreationIsRetriedDespiteParentChanges() throws Exception {
+    void failedReplicaCreationIsRetriedAfterTheParentShardReopens() throws Exception {
         run(0, new Put(key("a"), new byte[] {1}));
         Path inTheWay =
                 Files.createFile(NodeDirectory.of(directory.resolve("node0")).resolve("shards"));
-        ask(1);
+        requestSplit(1);
         until(() -> !nodes.get(0).member().replica().offspring().isEmpty());
         RaftMember parent = nodes.get(0).member();
         parent.replica().close();
         var unused = nodes.get(0).shards().home().leader().execute(ServiceTransaction.of(new Add(key("a"), 1)));
         until(() -> nodes.get(0).member() != parent);
         Files.delete(inTheWay);
-        until(() -> has(nodes.get(0), 2));
+        until(() -> hasShard(nodes.get(0), 2));
         assertNotNull(nodes.get(0).get(key("a"), Consistency.QUORUM).join());
     }
 
     /** A periodic task must survive a single failure. */
     @Test
-    void nodeSurvivesIntermittentOutOfMemory() throws Exception {
-        divideOnce();
-        until(() -> has(nodes.get(0), 2));
+    void periodicNodeTasksSurviveIntermittentOutOfMemoryErrors() throws Exception {
+        ensureSharded();
+        until(() -> hasShard(nodes.get(0), 2));
         nodes.get(0).close();
         Path data = directory.resolve("node0");
         NodeHost real = NodeHost.of(data);
-        AtomicInteger looks = new AtomicInteger();
-        NodeHost machine = new NodeHost() {
+        AtomicInteger polls = new AtomicInteger();
+        NodeHost host = new NodeHost() {
             @Override
             public long millis() {
                 return real.millis();
@@ -280,7 +281,7 @@ class ShardReplicasTest extends TestNodes {
 
             @Override
             public long usableBytes() throws IOException {
-                if (looks.incrementAndGet() % 3 == 2) {
+                if (polls.incrementAndGet() % 3 == 2) {
                     throw new OutOfMemoryError("a test wants it");
                 }
                 return real.usableBytes();
@@ -291,41 +292,41 @@ class ShardReplicasTest extends TestNodes {
                 return real.totalBytes();
             }
         };
-        nodes.set(0, ClusterService.open(data, machine, Map.of(), ""));
-        until(() -> has(nodes.get(0), 2) && looks.get() > 8);
+        nodes.set(0, ClusterService.open(data, host, Map.of(), ""));
+        until(() -> hasShard(nodes.get(0), 2) && polls.get() > 8);
         restart(0);
     }
 
     /** Between the request for shards and the creation of the first one, the home group holds the data. */
     @Test
-    void lagIsReportedWhileTheFirstShardIsCreated() throws Exception {
-        beginAnew();
+    void replicationLagIsReportedWhileTheFirstShardIsCreated() throws Exception {
+        useFreshCluster();
         ClusterService node = nodes.get(0);
-        ask(1);
+        requestSplit(1);
         until(() -> node.shards().refresh().isSharded());
-        int looks = 0;
+        int polls = 0;
         while (node.lag() == 0 && node.member().replica().slots().count() > 0) {
-            looks++;
+            polls++;
         }
         // The lag is 0 for at most a millisecond, while creating the shard takes seconds.
-        assertTrue(looks < MANY_POLLS, "it said that its data is never old");
+        assertTrue(polls < MAX_POLLS, "the node kept reporting zero lag");
     }
 
     @Test
     @Order(Integer.MAX_VALUE) // The damage is permanent.
-    void lagIsReportedDespiteADistrustedReplica() throws Exception {
-        divideOnce();
-        until(() -> has(nodes.get(0), 2) && isMember(0));
+    void replicationLagIsReportedDespiteAQuarantinedReplica() throws Exception {
+        ensureSharded();
+        until(() -> hasShard(nodes.get(0), 2) && isMember(0));
         replica(0).supervisor().quarantine("a test wants it");
         assertTrue(nodes.get(0).lag() >= 0);
     }
 
     /** A damaged replica stops only if its peers are healthy, so replicas must know about each other's damage. */
     @Test
-    void damagedReplicaThatKeepsRunningReportsIt() throws Exception {
-        beginAnew();
-        divide(1);
-        until(() -> has(nodes.get(0), 2));
+    void soleReplicaReportsCorruptionButKeepsRunning() throws Exception {
+        useFreshCluster();
+        splitInto(1);
+        until(() -> hasShard(nodes.get(0), 2));
         replica(0).context().damaged("a flipped bit");
         assertEquals(
                 "shard 2: its disk has returned damaged data: a flipped bit",
@@ -335,13 +336,13 @@ class ShardReplicasTest extends TestNodes {
 
     @Test
     @Tag("long")
-    void replicaFoundDamagedAtStartupIsReplaced() throws Exception {
-        beginAnew();
+    void replicaFoundCorruptAtStartupIsReplaced() throws Exception {
+        useFreshCluster();
         join();
         join();
         run(0, new Put(key("a"), new byte[] {1}));
-        divide(1);
-        until(() -> has(nodes.get(1), 2)
+        splitInto(1);
+        until(() -> hasShard(nodes.get(1), 2)
                 && isMember(1)
                 && nodes.get(0).shards().map().part(2).parent() == 0);
         PeerId damaged = replica(1).context().self();
@@ -351,7 +352,7 @@ class ShardReplicasTest extends TestNodes {
         bytes[bytes.length / 2]++;
         Files.write(manifest, bytes);
         nodes.set(1, open(1));
-        until(() -> has(nodes.get(1), 2) && nodes.get(1).health().ready());
+        until(() -> hasShard(nodes.get(1), 2) && nodes.get(1).health().ready());
         assertNotEquals(damaged, replica(1).context().self());
         assertNotNull(replica(1).member().replica().get(key("a")));
     }

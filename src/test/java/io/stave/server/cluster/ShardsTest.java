@@ -59,7 +59,7 @@ class ShardsTest extends TestNodes {
 
     /** Increments counters on all nodes during a step. Each value must be returned exactly once and persist. */
     private void whileCounting(Step step) throws Exception {
-        AtomicBoolean over = new AtomicBoolean();
+        AtomicBoolean stop = new AtomicBoolean();
         List<CompletableFuture<Long>> clients = new ArrayList<>();
         for (int i = 0; i < COUNTERS; i++) {
             NamespacedKey counter = key("counter" + i);
@@ -67,7 +67,7 @@ class ShardsTest extends TestNodes {
             long before = run(i, new Add(counter, 0));
             clients.add(CompletableFuture.supplyAsync(() -> {
                 long sum = before;
-                while (!over.get()) {
+                while (!stop.get()) {
                     assertEquals(++sum, run(client + (int) sum, new Add(counter, 1)));
                 }
                 return sum;
@@ -76,7 +76,7 @@ class ShardsTest extends TestNodes {
         try {
             step.run();
         } finally {
-            over.set(true);
+            stop.set(true);
         }
         for (int i = 0; i < COUNTERS; i++) {
             long sum = clients.get(i).join();
@@ -96,7 +96,7 @@ class ShardsTest extends TestNodes {
     /** The threads that serve peers also read the chunks. */
     @Test
     @Order(1) // while the home group holds the data
-    void peersReadManyChunksConcurrently() throws Exception {
+    void concurrentChunkReadsFromPeersDoNotDeadlock() throws Exception {
         upload(key("pieces"), new byte[2 * Value.CHUNK_LENGTH]);
         Value found = nodes.get(0).get(key("pieces"), Consistency.QUORUM).join();
         ByteBuffer header = ByteBuffer.allocate(7)
@@ -121,7 +121,7 @@ class ShardsTest extends TestNodes {
 
     @Test
     @Order(2)
-    void clientsAreServedDuringASplit() throws Exception {
+    void readsAndWritesContinueDuringAShardSplit() throws Exception {
         byte[] value = new byte[2 * Value.CHUNK_LENGTH];
         new Random(1).nextBytes(value);
         upload(key("long"), value);
@@ -132,7 +132,7 @@ class ShardsTest extends TestNodes {
         Download begun = nodes.get(0)
                 .open(nodes.get(0).get(key("long"), Consistency.QUORUM).join());
         assertArrayEquals(Arrays.copyOf(value, 5), begun.read(0, 5).join());
-        whileCounting(() -> divide(2));
+        whileCounting(() -> splitInto(2));
         assertEquals(
                 List.of(new Slots(0, 8192), new Slots(8192, Slots.COUNT)),
                 nodes.get(0).shards().map().shards().stream()
@@ -146,22 +146,22 @@ class ShardsTest extends TestNodes {
         }
         // Keys that a shard has handed over must not count towards its size, or it would be split repeatedly.
         for (LocalShard shard : nodes.get(0).shards().here()) {
-            assertTrue(shard.measure() > total, "it began with all");
+            assertTrue(shard.measure() > total, "a child shard starts with all of its parent's data");
             assertEquals(0, shard.bytes());
             shard.deleteForeign(() -> {});
             assertTrue(shard.bytes() > 0 && shard.bytes() < total, shard.bytes() + " bytes");
         }
     }
 
-    private void divideOnce() throws IOException {
+    private void ensureSharded() throws IOException {
         if (nodes.get(0).shards().map().shards().size() < 2) {
-            divide(2);
+            splitInto(2);
         }
     }
 
     @Test
-    void countersContinueAfterAFullRestart() throws Exception {
-        divideOnce();
+    void countersInAShardedClusterKeepTheirValuesAcrossARestart() throws Exception {
+        ensureSharded();
         whileCounting(() -> {});
         long count = nodes.get(0).count(Namespace.DEFAULT, Consistency.QUORUM).join();
         restart(0);
@@ -172,14 +172,14 @@ class ShardsTest extends TestNodes {
     }
 
     @Test
-    void multiKeyOperationsSpanShardsOrFailClearly() throws Exception {
-        divideOnce();
+    void listAndClearSpanShardsButCrossShardTransactionsFail() throws Exception {
+        ensureSharded();
         List<String> names = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             names.add("name" + i);
             run(0, new Put(key("name" + i), new byte[] {1}));
         }
-        assertTrue(nodes.get(0).stats().keys() >= names.size(), "those of all shards");
+        assertTrue(nodes.get(0).stats().keys() >= names.size(), "the key count should cover all shards");
         byte[] value = new byte[2 * Value.CHUNK_LENGTH + 5];
         new Random(1).nextBytes(value);
         for (NamespacedKey key : List.of(key("long"), key("longer"))) { // in different shards
@@ -219,8 +219,8 @@ class ShardsTest extends TestNodes {
     }
 
     @Test
-    void independentCommandsMaySpanShards() throws Exception {
-        divideOnce();
+    void nonAtomicBatchMaySpanShards() throws Exception {
+        ensureSharded();
         List<Command> adds = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             adds.add(new Add(key("each" + i), i));
@@ -245,12 +245,12 @@ class ShardsTest extends TestNodes {
 
     @Test
     @Tag("long")
-    void countersStayCorrectWhileNodesJoinAndLeave() throws Exception {
-        beginAnew();
+    void noIncrementIsLostWhileNodesJoinAndLeave() throws Exception {
+        useFreshCluster();
         join();
         join();
         whileCounting(() -> {
-            divide(2);
+            splitInto(2);
             join();
             String last = nodes.get(3).member().self().getEndpoint().toString();
             until(() -> nodes.get(3).shards().here().size() > 0 && isSettled(4));
@@ -261,13 +261,13 @@ class ShardsTest extends TestNodes {
             }
             until(() -> isSettled(3));
             try (ClusterService removed = nodes.remove(3)) {
-                until(() -> refuses(removed));
+                until(() -> rejectsRequests(removed));
             }
         });
     }
 
     /** A removed node does not forward requests. */
-    private static boolean refuses(ClusterService node) {
+    private static boolean rejectsRequests(ClusterService node) {
         try {
             Value unused = node.get(key("a"), Consistency.QUORUM).join();
             return false;

@@ -35,7 +35,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests cluster behavior that a single node is enough to show. */
+/** Tests cluster behavior that needs only one node. */
 @Timeout(600)
 class SingleNodeTest extends TestNodes {
 
@@ -49,7 +49,7 @@ class SingleNodeTest extends TestNodes {
 
     /** JRaft replays the whole log. */
     @Test
-    void logEntriesApplyOnceAcrossRestarts() throws Exception {
+    void raftLogEntriesAreNotReappliedAfterARestart() throws Exception {
         for (int sum = 1; sum <= 3; sum++) {
             assertEquals(sum, run(0, new Add(key("counter"), 1)));
             restart(0);
@@ -58,7 +58,7 @@ class SingleNodeTest extends TestNodes {
 
     /** The lost nodes may have issued the next versions, for locks that are still held. */
     @Test
-    void quorumRecoveryRaisesVersions() throws Exception {
+    void quorumRecoverySkipsVersionsThatLostNodesMayHaveIssued() throws Exception {
         assertTrue(put() < 1L << 40);
         String self = nodes.get(0).member().self().toString();
         Struct begin = Fields.of("epoch", 1, "members", List.of(self), "lost", List.of("127.0.0.1:1:5"));
@@ -69,7 +69,7 @@ class SingleNodeTest extends TestNodes {
         assertTrue(put() > 1L << 40);
     }
 
-    private static List<ShardState> led(int shard, long logTime) {
+    private static List<ShardState> leaderReport(int shard, long logTime) {
         PeerId leader = new PeerId("127.0.0.2", 1);
         return List.of(new ShardState(
                 shard,
@@ -92,29 +92,31 @@ class SingleNodeTest extends TestNodes {
 
     /** Otherwise a hand-off on this node would wait until the leader changes. */
     @Test
-    void responseWithoutLogTimeFallsBackToTheWallClock() {
+    void shardTimeFallsBackToTheWallClockIfItsLeaderReportsNone() {
         Endpoint node = new Endpoint("127.0.0.2", 1);
         Shards shards = nodes.get(0).shards();
         ClusterClock clock = shards.home().context().node().clock();
         until(clock::isKnown);
         long before = clock.millis();
-        shards.replicas(Map.of(node, led(8, 0)));
+        shards.replicas(Map.of(node, leaderReport(8, 0)));
         assertTrue(shards.logTime(8) > before - 10_000);
-        assertTrue(shards.logTime(8) < clock.millis() - 3_000, "a lock may have been taken since its last answer");
-        shards.replicas(Map.of(node, led(9, 5_000)));
+        assertTrue(
+                shards.logTime(8) < clock.millis() - 3_000,
+                "a lock may have been acquired since the leader's last response");
+        shards.replicas(Map.of(node, leaderReport(9, 5_000)));
         assertEquals(5_000 - PeerLink.LEEWAY_MILLIS, shards.logTime(9));
     }
 
     /** Otherwise a hand-off on this node would overwrite the child shard's data, which has lower versions. */
     @Test
-    void postSplitVersionsCountOnlyOnceTheSplitIsKnown() throws Exception {
-        beginAnew();
-        divide(1);
+    void reportedShardVersionIsIgnoredUntilTheNodeLearnsOfTheSplit() throws Exception {
+        useFreshCluster();
+        splitInto(1);
         Shards shards = nodes.get(0).shards();
         long known = shards.version(2);
         PeerId leader = new PeerId("127.0.0.2", 1);
         for (int slots : List.of(Slots.COUNT / 2, Slots.COUNT)) {
-            ShardState said = new ShardState(
+            ShardState reported = new ShardState(
                     2,
                     leader,
                     true,
@@ -131,7 +133,7 @@ class SingleNodeTest extends TestNodes {
                     new Result(0, ""),
                     0,
                     true);
-            shards.replicas(Map.of(leader.getEndpoint(), List.of(said)));
+            shards.replicas(Map.of(leader.getEndpoint(), List.of(reported)));
             assertEquals(slots == Slots.COUNT, shards.version(2) >= known + 9_000);
         }
     }
@@ -146,7 +148,7 @@ class SingleNodeTest extends TestNodes {
         return nodes.get(0).get(key(key), Consistency.QUORUM).join();
     }
 
-    private long timeOfDayInLog() {
+    private long wallClockTimeOfLog() {
         long ofLog = nodes.get(0).shards().logTime(GroupContext.HOME);
         return nodes.get(0).member().replica().state().timeOfDay(ofLog);
     }
@@ -157,10 +159,10 @@ class SingleNodeTest extends TestNodes {
     }
 
     @Test
-    void ttlsAreKeptAndAbsoluteExpiriesTrackTheWallClock() {
+    void wallClockJumpAffectsAbsoluteExpiriesButNotRelativeTtls() {
         until(() -> nodes.get(0).acceptsHandOffs()); // Implies that all nodes are known to run this release.
         // Another test may have advanced log time by hours. The log records the offset within a second.
-        until(() -> Math.abs(timeOfDayInLog() - System.currentTimeMillis()) < 1_000);
+        until(() -> Math.abs(wallClockTimeOfLog() - System.currentTimeMillis()) < 1_000);
         long now = System.currentTimeMillis();
         put("hour", Command.in(HOUR));
         put("noon", now + 3 * HOUR);
@@ -169,24 +171,24 @@ class SingleNodeTest extends TestNodes {
         until(() -> expiresAt("noon", now + 3 * HOUR));
 
         assertNotNull(get("soon"));
-        ahead = 2 * HOUR; // The clock was slow and is now corrected.
+        wallClockOffsetMillis = 2 * HOUR; // The clock was slow and is now corrected.
         until(() -> get("soon") == null);
         until(() -> expiresAt("noon", now + 3 * HOUR));
         assertNotNull(get("hour"));
 
-        ahead = -2 * HOUR; // The clock was fast.
+        wallClockOffsetMillis = -2 * HOUR; // The clock was fast.
         until(() -> expiresAt("noon", now + 3 * HOUR));
         assertNotNull(get("hour"));
-        assertTrue(get("soon") == null, "what has expired stays so");
-        ahead = 0;
+        assertTrue(get("soon") == null, "an expired key must stay expired");
+        wallClockOffsetMillis = 0;
     }
 
     /** No log entry has advanced log time yet. */
     @Test
-    void transactionsSeeNoExpiredKeysOnAnIdleLog() {
+    void transactionOnAnIdleClusterDoesNotSeeExpiredKeys() {
         until(() -> nodes.get(0).acceptsHandOffs()); // Implies that TTLs are stored in the log.
         put("lock", Command.in(HOUR));
-        letPass(2);
+        advanceLogTime(2);
         ServiceTransaction read = ServiceTransaction.of(new Command.Get(key("lock")));
         Outcome outcome = nodes.get(0).execute(read, Consistency.QUORUM).join();
         assertEquals(Status.ABSENT, outcome.result().status());

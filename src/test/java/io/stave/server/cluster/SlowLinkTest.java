@@ -41,7 +41,7 @@ class SlowLinkTest {
     private PeerNetwork server;
     private PeerNetwork client;
     private PeerServer listener;
-    private StallingLink line;
+    private StallingLink link;
 
     private record Replying(String interest, Message reply) implements RpcProcessor<Message> {
         @Override
@@ -59,15 +59,15 @@ class SlowLinkTest {
         listener.registerProcessor(new Replying(AppendEntriesRequest.class.getName(), HEARTBEAT));
         listener.registerProcessor(new Replying(BytesValue.class.getName(), BytesValue.of(LARGE)));
         listener.init(null);
-        line = new StallingLink(at);
-        client.link(line.near()).ready().get();
-        client.dataLink(line.near()).ready().get();
-        line.throttle(100_000);
+        link = new StallingLink(at);
+        client.link(link.address()).ready().get();
+        client.dataLink(link.address()).ready().get();
+        link.throttle(100_000);
     }
 
     @AfterEach
     void close() {
-        line.close();
+        link.close();
         listener.shutdown();
         client.close();
         server.close();
@@ -75,29 +75,29 @@ class SlowLinkTest {
 
     private CompletableFuture<Message> call(Message request) {
         CompletableFuture<Message> reply = new CompletableFuture<>();
-        client.call(line.near(), request, TIMEOUT_MILLIS, LateResponseException.tolerate((answer, failure) -> {
+        client.call(link.address(), request, TIMEOUT_MILLIS, LateResponseException.tolerate((answer, failure) -> {
             boolean unused = answer == null ? reply.completeExceptionally(failure) : reply.complete(answer);
         }));
         return reply;
     }
 
     @Test
-    void heartbeatOvertakesEntriesThatEventuallyArrive() throws Exception {
+    void heartbeatIsNotBlockedByALargeAppendOnASlowLink() throws Exception {
         assertEquals("", client.slowLinks());
         CompletableFuture<Message> entries =
                 call(HEARTBEAT.toBuilder().setData(LARGE).build());
         assertEquals(HEARTBEAT, call(HEARTBEAT).get());
         assertFalse(entries.isDone());
         assertEquals(HEARTBEAT, entries.get());
-        assertTrue(client.slowLinks().startsWith("slow link to " + line.near()), client.slowLinks());
+        assertTrue(client.slowLinks().startsWith("slow link to " + link.address()), client.slowLinks());
     }
 
     @Test
-    void largeReplyOutlastsItsTimeout() throws Exception {
+    void largeResponseOnASlowLinkDoesNotTimeOut() throws Exception {
         CompletableFuture<Message> read = call(BytesValue.of(ByteString.copyFromUtf8("a read of large values")));
         assertEquals(HEARTBEAT, call(HEARTBEAT).get());
         assertFalse(read.isDone());
         assertEquals(BytesValue.of(LARGE), read.get());
-        assertTrue(client.slowLinks().startsWith("slow link from " + line.near()), client.slowLinks());
+        assertTrue(client.slowLinks().startsWith("slow link from " + link.address()), client.slowLinks());
     }
 }

@@ -24,17 +24,17 @@ class SnapshotsTest extends TestNodes {
 
     /** Triggers a snapshot and returns whether it was taken. The node may reset the margin at any time. */
     static boolean snapshot(ClusterService node) {
-        Node engine = NodeManager.getInstance().get("data", node.member().self());
-        engine.getOptions().setSnapshotLogIndexMargin(0);
+        Node raftNode = NodeManager.getInstance().get("data", node.member().self());
+        raftNode.getOptions().setSnapshotLogIndexMargin(0);
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
-        engine.snapshot(status -> answer.complete(status.isOk()));
+        raftNode.snapshot(status -> answer.complete(status.isOk()));
         return answer.join();
     }
 
     /** An earlier backup verified the segment. A node that installed it could never start again. */
     @Test
     void corruptSegmentPreventsASnapshot() throws Exception {
-        beginAnew();
+        useFreshCluster();
         byte[] value = "what a disk is going to change".getBytes(StandardCharsets.US_ASCII);
         run(0, new Put(key("k"), value));
         nodes.get(0).member().files().copyTo(directory.resolve("backup"));
@@ -61,19 +61,19 @@ class SnapshotsTest extends TestNodes {
     }
 
     @Test
-    void oldDataLeftByACrashedInstallIsDeleted() throws Exception {
-        beginAnew();
+    void oldDataLeftByACrashDuringSnapshotInstallIsDeletedAtStartup() throws Exception {
+        useFreshCluster();
         Path old = Files.createDirectory(
                 NodeDirectory.of(directory.resolve("node0")).resolve("data.old"));
         restart(0);
         assertFalse(Files.exists(old));
     }
 
-    /** By then its store is not the one that it copied for the previous snapshot. */
+    /** The install has replaced the store that the node copied for its previous snapshot. */
     @Test
     @Tag("long")
-    void nodeTakesSnapshotsAfterInstallingOne() throws Exception {
-        beginAnew();
+    void nodeCanTakeSnapshotsAfterInstallingOneFromTheLeader() throws Exception {
+        useFreshCluster();
         NamespacedKey counter = key("counter");
         join();
         join();

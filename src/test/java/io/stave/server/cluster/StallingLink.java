@@ -18,30 +18,30 @@ final class StallingLink implements AutoCloseable {
 
     private final ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
-    private boolean fails;
+    private boolean stalled;
     private volatile int bytesPerSecond;
 
     StallingLink(Endpoint to) throws IOException {
         start(() -> {
             while (true) {
-                Socket near = server.accept();
-                Socket far = new Socket(to.getIp(), to.getPort());
-                sockets.add(near);
-                sockets.add(far);
-                start(() -> copy(near, far));
-                start(() -> copy(far, near));
+                Socket client = server.accept();
+                Socket target = new Socket(to.getIp(), to.getPort());
+                sockets.add(client);
+                sockets.add(target);
+                start(() -> copy(client, target));
+                start(() -> copy(target, client));
             }
         });
     }
 
-    private interface Work {
+    private interface IoTask {
         void run() throws IOException;
     }
 
-    private static void start(Work work) {
+    private static void start(IoTask task) {
         Thread thread = new Thread(() -> {
             try {
-                work.run();
+                task.run();
             } catch (IOException e) {
                 // One end has closed.
             }
@@ -55,20 +55,20 @@ final class StallingLink implements AutoCloseable {
                 OutputStream out = to.getOutputStream()) {
             byte[] bytes = new byte[1 << 13];
             for (int length = in.read(bytes); length >= 0; length = in.read(bytes)) {
-                awaitRepair();
+                awaitResume();
                 out.write(bytes, 0, length);
                 int rate = bytesPerSecond;
                 if (rate > 0) {
                     LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(length) / rate);
                 }
             }
-            awaitRepair();
+            awaitResume();
         }
     }
 
-    private synchronized void awaitRepair() throws IOException {
+    private synchronized void awaitResume() throws IOException {
         try {
-            while (fails) {
+            while (stalled) {
                 wait();
             }
         } catch (InterruptedException e) {
@@ -77,7 +77,7 @@ final class StallingLink implements AutoCloseable {
     }
 
     /** The address for clients to connect to. */
-    Endpoint near() {
+    Endpoint address() {
         return new Endpoint("127.0.0.1", server.getLocalPort());
     }
 
@@ -86,14 +86,14 @@ final class StallingLink implements AutoCloseable {
         bytesPerSecond = rate;
     }
 
-    synchronized void fail(boolean now) {
-        fails = now;
+    synchronized void setStalled(boolean stall) {
+        stalled = stall;
         notifyAll();
     }
 
     @Override
     public void close() {
-        fail(false);
+        setStalled(false);
         try {
             server.close();
             for (Socket socket : sockets) {

@@ -36,12 +36,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Base class for tests of an in-process cluster, which starts with one node. The tests of a class share the nodes, so
- * each must leave them running and healthy and use its own keys. A test that cannot must call {@link #beginAnew} first.
+ * each must leave them running and healthy and use its own keys. A test that cannot must call {@link #useFreshCluster}
+ * first.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class TestNodes {
 
-    private Path place;
+    private Path tempRoot;
 
     /** The parent of the data directories {@code node0}, {@code node1} and so on. */
     public Path directory;
@@ -49,51 +50,51 @@ public abstract class TestNodes {
     public final List<ClusterService> nodes = new ArrayList<>();
     String invitation;
     private boolean isNew;
-    private boolean isSpent;
+    private boolean discardAfterTest;
 
     /** The offset added to every node's wall clock. */
-    volatile long ahead;
+    volatile long wallClockOffsetMillis;
 
     /** The offset added to every node's monotonic clock. */
-    public volatile long nanosAhead;
+    public volatile long monotonicOffsetNanos;
 
     /** Discards the cluster after a failed test, so that the next test does not inherit its state. */
     @RegisterExtension
     final TestExecutionExceptionHandler failures = (context, failure) -> {
-        isSpent = true;
+        discardAfterTest = true;
         throw failure;
     };
 
     @BeforeAll
-    void begin(@TempDir Path place) {
-        this.place = place;
+    void setTempRoot(@TempDir Path tempRoot) {
+        this.tempRoot = tempRoot;
     }
 
     @BeforeEach
-    void foundOrAwait() throws Exception {
+    void createOrAwaitCluster() throws Exception {
         isNew = nodes.isEmpty();
         if (isNew) {
-            found();
+            createCluster();
         } else {
             awaitReady(nodes);
         }
     }
 
-    private void found() throws Exception {
-        directory = Files.createTempDirectory(place, "cluster");
-        ahead = 0;
-        nanosAhead = 0;
+    private void createCluster() throws Exception {
+        directory = Files.createTempDirectory(tempRoot, "cluster");
+        wallClockOffsetMillis = 0;
+        monotonicOffsetNanos = 0;
         invitation = ClusterBootstrap.create(directory.resolve("node0"), "127.0.0.1:" + NetworkTest.freePort());
         nodes.add(open(0));
     }
 
     /** Gives this test a fresh single-node cluster. */
-    void beginAnew() throws Exception {
+    void useFreshCluster() throws Exception {
         if (!isNew) {
             close();
-            found();
+            createCluster();
         }
-        isSpent = true;
+        discardAfterTest = true;
     }
 
     /** A node's region; empty unless the test uses several. */
@@ -104,15 +105,15 @@ public abstract class TestNodes {
     ClusterService open(int node) throws IOException {
         Path data = directory.resolve("node" + node);
         NodeHost real = NodeHost.of(data);
-        NodeHost machine = new NodeHost() {
+        NodeHost host = new NodeHost() {
             @Override
             public long millis() {
-                return real.millis() + ahead;
+                return real.millis() + wallClockOffsetMillis;
             }
 
             @Override
             public long nanos() {
-                return System.nanoTime() + nanosAhead;
+                return System.nanoTime() + monotonicOffsetNanos;
             }
 
             @Override
@@ -125,7 +126,7 @@ public abstract class TestNodes {
                 return real.totalBytes();
             }
         };
-        return ClusterService.open(data, machine, Map.of(), region(node));
+        return ClusterService.open(data, host, Map.of(), region(node));
     }
 
     void restart(int node) throws IOException {
@@ -149,8 +150,8 @@ public abstract class TestNodes {
     }
 
     @AfterEach
-    void closeIfSpent() {
-        if (isSpent) {
+    void closeIfDiscarded() {
+        if (discardAfterTest) {
             close();
         }
     }
@@ -159,7 +160,7 @@ public abstract class TestNodes {
     void close() {
         nodes.forEach(ClusterService::close);
         nodes.clear();
-        isSpent = false;
+        discardAfterTest = false;
     }
 
     static String address(ClusterService node) {
@@ -174,12 +175,12 @@ public abstract class TestNodes {
     }
 
     /** Advances log time. This loops, because log time ignores a clock jump during a write, even an internal one. */
-    void letPass(long hours) {
+    void advanceLogTime(long hours) {
         long due = leader().shards().logTime(GroupContext.HOME) + TimeUnit.HOURS.toMillis(hours) * 9 / 10;
         until(() -> {
-            boolean isOver = leader().shards().logTime(GroupContext.HOME) >= due;
-            nanosAhead += isOver ? 0 : TimeUnit.HOURS.toNanos(hours);
-            return isOver;
+            boolean reached = leader().shards().logTime(GroupContext.HOME) >= due;
+            monotonicOffsetNanos += reached ? 0 : TimeUnit.HOURS.toNanos(hours);
+            return reached;
         });
     }
 
@@ -189,7 +190,7 @@ public abstract class TestNodes {
     }
 
     /** Waits until every node reports {@code count} unreachable members. */
-    void awaitSilence(int count) {
+    void awaitUnreachable(int count) {
         until(() -> nodes.stream()
                 .allMatch(node -> node.members().stream()
                                 .filter(member -> !member.answers())
@@ -202,11 +203,11 @@ public abstract class TestNodes {
         long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(4);
         try {
             while (!condition.getAsBoolean()) {
-                assertTrue(System.nanoTime() - end < 0, "it never came about");
+                assertTrue(System.nanoTime() - end < 0, "timed out waiting for the condition");
                 TimeUnit.MILLISECONDS.sleep(10);
             }
         } catch (InterruptedException e) {
-            throw new AssertionError("it never came about", e);
+            throw new AssertionError("timed out waiting for the condition", e);
         }
     }
 
@@ -225,16 +226,16 @@ public abstract class TestNodes {
     /**
      * Executes exactly once across leader changes: for long loops, and right after elections, splits and recoveries.
      */
-    long once(int node, Command command) {
-        return once(nodes.get(node % nodes.size()), command);
+    long runOnce(int node, Command command) {
+        return runOnce(nodes.get(node % nodes.size()), command);
     }
 
-    static long once(KeyValueService node, Command command) {
-        return resultOnce(node, command).number();
+    static long runOnce(KeyValueService node, Command command) {
+        return executeOnce(node, command).number();
     }
 
     /** Uses an idempotency key, so that the write is retried on the next leader. */
-    static Result resultOnce(KeyValueService node, Command command) {
+    static Result executeOnce(KeyValueService node, Command command) {
         byte[] id = UUID.randomUUID().toString().getBytes(US_ASCII);
         Idempotency once = new Idempotency(Namespace.DEFAULT, id, new byte[32]);
         return node.execute(new ServiceTransaction(List.of(command), List.of(), false, once), Consistency.QUORUM)
@@ -242,14 +243,14 @@ public abstract class TestNodes {
                 .result();
     }
 
-    void ask(int count) throws IOException {
+    void requestSplit(int count) throws IOException {
         try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
-            insist(() -> client.split(count));
+            retryUntilAccepted(() -> client.split(count));
         }
     }
 
     /** Retries an admin request while it is rejected, as happens during leader changes. */
-    public static void insist(Runnable request) {
+    public static void retryUntilAccepted(Runnable request) {
         List<ServiceException> refusals = new ArrayList<>();
         try {
             until(() -> {
@@ -266,8 +267,8 @@ public abstract class TestNodes {
         }
     }
 
-    void divide(int count) throws IOException {
-        ask(count);
+    void splitInto(int count) throws IOException {
+        requestSplit(count);
         awaitShards(nodes, count);
     }
 

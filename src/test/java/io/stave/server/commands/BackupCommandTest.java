@@ -87,7 +87,7 @@ class BackupCommandTest {
     /** Splits the data of a single-node cluster into two shards. */
     private static void divide(Path data) throws Exception {
         try (ClusterClient client = new ClusterClient(data)) {
-            TestNodes.insist(() -> client.split(2));
+            TestNodes.retryUntilAccepted(() -> client.split(2));
             while (client.shards().size() < 2) {
                 Thread.sleep(50);
             }

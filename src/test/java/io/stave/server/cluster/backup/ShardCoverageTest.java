@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class ShardCoverageTest {
 
     /** Whether the nodes cover all slots, given the start and end of each node's copy. */
-    private static boolean areWhole(int... slots) {
+    private static boolean coversAllSlots(int... slots) {
         List<Slots> nodes = IntStream.range(0, slots.length / 2)
                 .mapToObj(node -> new Slots(slots[2 * node], slots[2 * node + 1]))
                 .toList();
@@ -19,12 +19,12 @@ class ShardCoverageTest {
     }
 
     @Test
-    void copiesMustCoverEachSlotExactlyOnce() {
+    void clusterBackupMustCoverEachHashSlotExactlyOnce() {
         int end = Slots.COUNT;
-        assertEquals(true, areWhole(9, end, 0, 9));
-        assertEquals(false, areWhole(9, end, 0, 8), "a shard gave one away, and the next was not copied");
-        assertEquals(false, areWhole(9, end, 0, 10), "one is there twice, with a value that may be old");
-        assertEquals(false, areWhole(0, 9));
-        assertEquals(false, areWhole());
+        assertEquals(true, coversAllSlots(9, end, 0, 9));
+        assertEquals(false, coversAllSlots(9, end, 0, 8), "a slot moved to a shard that was not copied");
+        assertEquals(false, coversAllSlots(9, end, 0, 10), "a slot was copied twice, possibly with stale values");
+        assertEquals(false, coversAllSlots(0, 9));
+        assertEquals(false, coversAllSlots());
     }
 }

@@ -55,10 +55,10 @@ final class ClusterModel {
     PeerId self = node(1);
     final List<PeerId> voters = new ArrayList<>();
     final List<PeerId> learners = new ArrayList<>();
-    final Set<PeerId> silent = new HashSet<>();
+    final Set<PeerId> down = new HashSet<>();
     final Set<PeerId> ready = new HashSet<>();
     final Map<PeerId, Joining> joining = new HashMap<>();
-    final Map<PeerId, String> places = new HashMap<>();
+    final Map<PeerId, String> nodeRegions = new HashMap<>();
     Regions regions = Regions.NONE;
     ShardMap map = new ShardMap(
             0,
@@ -67,7 +67,7 @@ final class ClusterModel {
             List.of(new Part(GroupContext.HOME, Slots.ALL, List.of(), List.of(), 0, 0, 0)),
             List.of());
     Epochs epochs = Epochs.NONE;
-    int forms = FeatureVersions.LATEST;
+    int featureVersion = FeatureVersions.LATEST;
 
     /** The nodes that run the first release. */
     final Set<PeerId> old = new HashSet<>();
@@ -83,7 +83,7 @@ final class ClusterModel {
 
     private final Map<Integer, Group> groups = new TreeMap<>();
     private final Map<Endpoint, Map<Integer, Replica>> replicas = new HashMap<>();
-    private Map<ShardCondition, Integer> lasting = Map.of();
+    private Map<ShardCondition, Integer> conditionTicks = Map.of();
     private ShardView earlier = new ShardView(List.of(), List.of(), Map.of());
     private final CatchUpTracker catchUp = new CatchUpTracker();
     private int names = 100;
@@ -105,17 +105,19 @@ final class ClusterModel {
     }
 
     private NodeReport report(PeerId node) {
-        Struct said = Fields.of(
+        Struct reported = Fields.of(
                 "name",
                 node.toString(),
                 "region",
-                places.getOrDefault(node, ""),
+                nodeRegions.getOrDefault(node, ""),
                 "weight",
                 1,
                 "forms",
                 FeatureVersions.FIRST);
         return NodeReport.decode(
-                old.contains(node) ? said : Fields.concat(FeatureVersions.encode(FeatureVersions.LATEST), said));
+                old.contains(node)
+                        ? reported
+                        : Fields.concat(FeatureVersions.encode(FeatureVersions.LATEST), reported));
     }
 
     private ShardState state(int number, Replica replica) {
@@ -142,36 +144,38 @@ final class ClusterModel {
     }
 
     private ShardView view() {
-        Map<Endpoint, List<ShardState>> said = new HashMap<>();
-        members().stream().filter(node -> !silent.contains(node)).forEach(node -> {
+        Map<Endpoint, List<ShardState>> reported = new HashMap<>();
+        members().stream().filter(node -> !down.contains(node)).forEach(node -> {
             Map<Integer, Replica> here = replicas.getOrDefault(node.getEndpoint(), Map.of());
-            said.put(
+            reported.put(
                     node.getEndpoint(),
                     here.entrySet().stream()
                             .map(one -> state(one.getKey(), one.getValue()))
                             .toList());
         });
-        return new ShardView(List.copyOf(voters), List.copyOf(learners), said);
+        return new ShardView(List.copyOf(voters), List.copyOf(learners), reported);
     }
 
-    private boolean answers(PeerId replica) {
+    private boolean isReachable(PeerId replica) {
         return members().stream()
-                .anyMatch(node -> node.getEndpoint().equals(replica.getEndpoint()) && !silent.contains(node));
+                .anyMatch(node -> node.getEndpoint().equals(replica.getEndpoint()) && !down.contains(node));
     }
 
     /** Advances one second: elects leaders and lets replicas catch up. */
-    void pass() {
+    void tick() {
         groups.forEach((number, group) -> {
             group.written += writes;
-            long answering = group.voters.stream().filter(this::answers).count();
-            if (answering <= group.voters.size() / 2) {
+            long reachable = group.voters.stream().filter(this::isReachable).count();
+            if (reachable <= group.voters.size() / 2) {
                 group.leader = null;
-            } else if (group.leader == null || !answers(group.leader) || !group.voters.contains(group.leader)) {
-                group.leader =
-                        group.voters.stream().filter(this::answers).findFirst().orElseThrow();
+            } else if (group.leader == null || !isReachable(group.leader) || !group.voters.contains(group.leader)) {
+                group.leader = group.voters.stream()
+                        .filter(this::isReachable)
+                        .findFirst()
+                        .orElseThrow();
             }
             Stream.concat(group.voters.stream(), group.learners.stream())
-                    .filter(member -> group.leader != null && answers(member))
+                    .filter(member -> group.leader != null && isReachable(member))
                     .map(member -> replicas.get(member.getEndpoint()).get(number))
                     .filter(replica -> replica != null)
                     .forEach(replica -> {
@@ -187,7 +191,7 @@ final class ClusterModel {
         });
         ShardView now = view();
         catchUp.observe(now);
-        lasting = ShardCondition.count(map, now, epochs, lasting, earlier, catchUp);
+        conditionTicks = ShardCondition.count(map, now, epochs, conditionTicks, earlier, catchUp);
         earlier = now;
     }
 
@@ -196,17 +200,17 @@ final class ClusterModel {
         members().forEach(node -> reports.put(node, report(node)));
         return new ClusterState(
                 self,
-                places.getOrDefault(self, ""),
+                nodeRegions.getOrDefault(self, ""),
                 view(),
                 reports,
-                Set.copyOf(silent),
+                Set.copyOf(down),
                 Set.copyOf(ready),
                 Map.copyOf(joining),
                 regions,
                 epochs,
-                forms,
+                featureVersion,
                 map,
-                lasting);
+                conditionTicks);
     }
 
     /**
@@ -218,18 +222,18 @@ final class ClusterModel {
     List<Step> settle(Planner planner, Consumer<Step> check) {
         List<Step> steps = new ArrayList<>();
         for (int idle = 0; idle < 2 * ReplicaPlanner.NEW_REPLICA_TICKS; ) {
-            pass();
+            tick();
             Step step = planner.next(state());
             if (step == null) {
                 idle++;
                 continue;
             }
             idle = 0;
-            take(step);
+            apply(step);
             steps.add(step);
             check.accept(step);
             if (steps.size() > 1_000) {
-                throw new AssertionError("it has no end: " + steps.subList(990, 1_000));
+                throw new AssertionError("the planner does not converge: " + steps.subList(990, 1_000));
             }
         }
         return steps;
@@ -239,26 +243,26 @@ final class ClusterModel {
         return settle(planner, step -> {});
     }
 
-    void take(Step step) {
+    void apply(Step step) {
         if (step instanceof ShardStep.Sequence both) {
-            take(both.first());
-            take(both.then());
+            apply(both.first());
+            apply(both.then());
         } else if (step instanceof NodeStep nodes) {
-            take(nodes);
+            apply(nodes);
         } else if (step instanceof ShardStep.SaveMap save) {
             ShardMap next = save.map();
             map = new ShardMap(next.version() + 1, next.next(), next.wanted(), next.parts(), next.leaving());
-        } else if (step instanceof ShardStep.Split give) {
+        } else if (step instanceof ShardStep.Split split) {
             Group made = new Group();
-            groups.put(give.into(), made);
-            make(give, give.voters(), made.voters);
-            make(give, give.learners(), made.learners);
+            groups.put(split.into(), made);
+            make(split, split.voters(), made.voters);
+            make(split, split.learners(), made.learners);
         } else if (step instanceof ShardStep.CreateReplica host) {
             host(host.shard(), new PeerId(host.node(), names++), 0);
         } else if (step instanceof ShardStep.AddLearner feed) {
             groups.get(feed.shard()).learners.add(feed.replica());
         } else if (step instanceof ShardStep.ReplicaRequest ask) {
-            take(ask);
+            apply(ask);
         } else if (step instanceof ShardStep.ForceSingleVoter alone) {
             Group group = groups.get(alone.shard());
             group.voters.clear();
@@ -268,9 +272,9 @@ final class ClusterModel {
         }
     }
 
-    private void make(ShardStep.Split give, List<PeerId> members, List<PeerId> into) {
+    private void make(ShardStep.Split split, List<PeerId> members, List<PeerId> into) {
         members.forEach(member -> {
-            host(give.into(), member, 100);
+            host(split.into(), member, 100);
             into.add(member);
         });
     }
@@ -279,7 +283,7 @@ final class ClusterModel {
         replicas.computeIfAbsent(name.getEndpoint(), unused -> new TreeMap<>()).put(shard, new Replica(name, applied));
     }
 
-    private void take(ShardStep.ReplicaRequest ask) {
+    private void apply(ShardStep.ReplicaRequest ask) {
         Group group = groups.get(ask.shard());
         switch (ask.what().name()) {
             case "add-replica" -> group.voters.add(ask.replica());
@@ -303,18 +307,18 @@ final class ClusterModel {
         replicas.get(replica.getEndpoint()).remove(shard);
     }
 
-    private void take(NodeStep step) {
+    private void apply(NodeStep step) {
         if (step instanceof NodeStep.Add add) {
             learners.add(add.member());
         } else if (step instanceof NodeStep.Remove remove) {
             voters.remove(remove.member());
             learners.remove(remove.member());
         } else if (step instanceof NodeStep.ChangeRole change) {
-            take(new NodeStep.Remove(change.member(), ""));
+            apply(new NodeStep.Remove(change.member(), ""));
             (change.votes() ? voters : learners).add(change.member());
         } else if (step instanceof NodeStep.FinishRoleChange back) {
             (back.votes() ? voters : learners).add(back.member());
-            take(new NodeStep.SaveRegions(regions.changing("")));
+            apply(new NodeStep.SaveRegions(regions.changing("")));
         } else if (step instanceof NodeStep.SaveRegions save) {
             Regions next = save.regions();
             regions = new Regions(next.version() + 1, next.primary(), next.changing(), next.nodes());
@@ -334,7 +338,7 @@ final class ClusterModel {
     /** Whether a shard is writable and all its voters have data. */
     boolean isSound(int shard) {
         List<PeerId> group = groups.get(shard).voters;
-        return group.stream().filter(this::answers).count() > group.size() / 2
+        return group.stream().filter(this::isReachable).count() > group.size() / 2
                 && group.stream()
                         .map(member -> replicas.get(member.getEndpoint()).get(shard))
                         .allMatch(replica -> replica == null || replica.applied > 0);

@@ -15,23 +15,23 @@ class FeatureVersionPlannerTest {
     private final FeatureVersionPlanner planner = new FeatureVersionPlanner();
 
     @Test
-    void versionIsRaisedOnceAllMembersSupportIt() {
+    void featureVersionIsRaisedOnceAllMembersSupportIt() {
         ClusterModel cluster = new ClusterModel(3);
-        cluster.forms = FeatureVersions.FIRST;
+        cluster.featureVersion = FeatureVersions.FIRST;
         assertEquals(new NodeStep.RaiseFeatureVersion(FeatureVersions.LATEST), planner.next(cluster.state()));
         cluster.old.add(ClusterModel.node(3));
         assertNull(planner.next(cluster.state()));
-        cluster.forms = 0;
+        cluster.featureVersion = 0;
         assertEquals(new NodeStep.RaiseFeatureVersion(FeatureVersions.FIRST), planner.next(cluster.state()));
     }
 
     @Test
-    void versionIsNotRaisedWhileAMemberIsDown() {
+    void featureVersionIsNotRaisedWhileAMemberIsDown() {
         ClusterModel cluster = new ClusterModel(3);
-        cluster.forms = FeatureVersions.FIRST;
-        cluster.silent.add(ClusterModel.node(3));
-        assertNull(planner.next(cluster.state()), "it may be given its earlier release again");
-        cluster.silent.clear();
+        cluster.featureVersion = FeatureVersions.FIRST;
+        cluster.down.add(ClusterModel.node(3));
+        assertNull(planner.next(cluster.state()), "the node may return with an older release");
+        cluster.down.clear();
         cluster.regions = cluster.regions.changing(ClusterModel.node(4).toString());
         assertNull(planner.next(cluster.state()));
     }

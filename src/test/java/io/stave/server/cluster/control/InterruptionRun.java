@@ -21,7 +21,7 @@ final class InterruptionRun {
     private static final int AWAY_MILLIS = SimulatedClients.OUTAGE_MILLIS + 2_000;
 
     private static final long SETTLE_MILLIS = 1_000L * SimulationSchedule.SECONDS_TO_SETTLE;
-    private static final long FOR_EVER_MILLIS = 10 * SETTLE_MILLIS;
+    private static final long FOREVER_MILLIS = 10 * SETTLE_MILLIS;
 
     /** The interruptions that are possible at the moments of this run. */
     final List<Interruption> cases = new ArrayList<>();
@@ -41,26 +41,26 @@ final class InterruptionRun {
     private boolean isOver;
 
     private InterruptionRun(
-            SimulatedProcedure procedure, int shards, @Nullable Interruption interruption, boolean tells) {
+            SimulatedProcedure procedure, int shards, @Nullable Interruption interruption, boolean recordsTrace) {
         this.procedure = procedure;
         this.shards = shards;
         this.interruption = interruption;
         this.isOver = interruption == null;
-        this.simulation = new Simulation(0, tells);
+        this.simulation = new Simulation(0, recordsTrace);
         this.clients = new SimulatedClients(simulation);
         this.operator = new SimulatedOperator(simulation, clients);
     }
 
-    static InterruptionRun undisturbed(SimulatedProcedure procedure, int shards) {
-        return new InterruptionRun(procedure, shards, null, true).play();
+    static InterruptionRun withoutFault(SimulatedProcedure procedure, int shards) {
+        return new InterruptionRun(procedure, shards, null, true).run();
     }
 
-    static InterruptionRun of(Interruption interruption, boolean tells) {
-        return new InterruptionRun(interruption.procedure(), interruption.shards(), interruption, tells).play();
+    static InterruptionRun of(Interruption interruption, boolean recordsTrace) {
+        return new InterruptionRun(interruption.procedure(), interruption.shards(), interruption, recordsTrace).run();
     }
 
-    List<String> story() {
-        return simulation.story();
+    List<String> eventLog() {
+        return simulation.eventLog();
     }
 
     /** Whether the run ended early because the only copy of some data was on the permanently lost node. */
@@ -72,18 +72,18 @@ final class InterruptionRun {
         return clients.hasWaitedForOneOfTwo();
     }
 
-    private InterruptionRun play() {
+    private InterruptionRun run() {
         try {
-            simulation.isCalm = true;
-            simulation.found(procedure.nodes(operator));
+            simulation.faultsEnded = true;
+            simulation.bootstrap(procedure.nodes(operator));
             settle(() -> simulation.checks.acknowledged(GroupContext.HOME) != null && prepare(), 2);
-            simulation.tell("operator", procedure + " begins");
+            simulation.log("operator", procedure + " begins");
             simulation.interrupter = this::reach;
             BooleanSupplier isDone = procedure.begin(operator);
             settle(() -> isFinished(isDone), SimulationSchedule.SECONDS_IDLE);
             return this;
         } catch (Violation e) {
-            e.story = simulation.story();
+            e.eventLog = simulation.eventLog();
             throw e;
         }
     }
@@ -93,24 +93,24 @@ final class InterruptionRun {
     }
 
     private boolean isFinished(BooleanSupplier isDone) {
-        boolean isTidy = operator.tidy();
+        boolean isTidy = operator.removeDeadNodes();
         return isDone.getAsBoolean() && isTidy && isOver;
     }
 
     /** Advances time until the operator is done, the goal state is reached and the controller is idle. */
-    private void settle(BooleanSupplier isContent, int idleSeconds) {
+    private void settle(BooleanSupplier isOperatorDone, int idleSeconds) {
         long end = simulation.now() + SETTLE_MILLIS;
-        boolean content = false;
+        boolean operatorDone = false;
         while (simulation.now() < end) {
-            content = isContent.getAsBoolean();
+            operatorDone = isOperatorDone.getAsBoolean();
             boolean isIdle = simulation.now() - simulation.lastStep > 1_000L * idleSeconds;
-            if (hasLostOnlyCopy() || content && isIdle && missing().isEmpty()) {
+            if (hasLostOnlyCopy() || operatorDone && isIdle && missing().isEmpty()) {
                 return;
             }
             simulation.run(simulation.now() + 1_000);
         }
-        String why = content ? "the controller goes on taking steps" : "the commands have no effect";
-        throw new Violation("it does not finish: " + (missing().isEmpty() ? why : missing()));
+        String why = operatorDone ? "the controller keeps executing steps" : "the commands have no effect";
+        throw new Violation("the procedure does not finish: " + (missing().isEmpty() ? why : missing()));
     }
 
     private String missing() {
@@ -124,17 +124,17 @@ final class InterruptionRun {
         int number = moments++;
         if (interruption == null) {
             if (moment.what().equals(SimulatedShutdown.END) && moment.node().leadsAny()) {
-                throw new Violation(moment.node() + " ends as a leader, though nothing has failed");
+                throw new Violation(moment.node() + " exits as a leader although nothing has failed");
             }
-            note(number, moment);
+            recordCases(number, moment);
         } else if (interruption.moment() == number) {
-            simulation.tell(interruption.fault() + " of node " + interruption.node(), moment);
-            strike(operator.nodes().get(interruption.node() - 1), interruption.fault(), interruption.comesBack());
+            simulation.log(interruption.fault() + " of node " + interruption.node(), moment);
+            injectFault(operator.nodes().get(interruption.node() - 1), interruption.fault(), interruption.comesBack());
         }
     }
 
     /** Every running node is involved: it votes, may become leader, or is the subject of the procedure. */
-    private void note(int number, Moment moment) {
+    private void recordCases(int number, Moment moment) {
         if (moment.what() instanceof Step step) {
             Simulation.kinds(step).forEach(kinds::add);
         }
@@ -148,22 +148,22 @@ final class InterruptionRun {
         }
     }
 
-    private void strike(SimulatedNode node, Fault fault, boolean comesBack) {
+    private void injectFault(SimulatedNode node, Fault fault, boolean comesBack) {
         clients.expectOutage();
         switch (fault) {
             case KILL -> node.stop();
-            case PAUSE -> node.pause(comesBack ? AWAY_MILLIS : FOR_EVER_MILLIS);
+            case PAUSE -> node.pause(comesBack ? AWAY_MILLIS : FOREVER_MILLIS);
             case CUT_OFF -> node.cutOff(1);
         }
         simulation.after(AWAY_MILLIS, () -> {
             isOver = true;
             simulation.lastStep = simulation.now(); // Keep checking after the node returns.
             if (comesBack) {
-                simulation.tell(node, "is back");
+                simulation.log(node, "is back");
                 node.cutOff(0);
                 node.start();
             } else {
-                operator.giveUp(node);
+                operator.abandon(node);
             }
         });
     }

@@ -43,37 +43,37 @@ class InterruptionTest {
     private static final Set<Class<?>> KINDS = new HashSet<>();
 
     @BeforeAll
-    static void learnTheSteps() {
+    static void enumerateCases() {
         CASES.clear();
         for (SimulatedProcedure procedure : SimulatedProcedure.values()) {
-            SHARDS.stream().filter(procedure::isPlayed).forEach(shards -> learn(procedure, shards));
+            SHARDS.stream().filter(procedure::isRunWith).forEach(shards -> addCases(procedure, shards));
         }
     }
 
-    private static void learn(SimulatedProcedure procedure, int shards) {
+    private static void addCases(SimulatedProcedure procedure, int shards) {
         try {
-            InterruptionRun run = InterruptionRun.undisturbed(procedure, shards);
+            InterruptionRun run = InterruptionRun.withoutFault(procedure, shards);
             CASES.addAll(run.cases);
             KINDS.addAll(run.kinds);
         } catch (Violation e) {
-            fail(procedure + "/" + shards + " fails undisturbed: " + e.getMessage() + "\n" + story(e), e);
+            fail(procedure + "/" + shards + " fails without any fault: " + e.getMessage() + "\n" + eventLog(e), e);
         }
     }
 
-    private static String story(Violation violation) {
-        return String.join("\n", violation.story);
+    private static String eventLog(Violation violation) {
+        return String.join("\n", violation.eventLog);
     }
 
     @Test
-    void proceduresSurviveEveryFaultAtEveryStep() {
+    void adminOperationsCompleteDespiteANodeFaultAtAnyStep() {
         List<Interruption> chosen = CHOSEN == null
                 ? TestDepth.every(STRIDE, CASES)
                 : CASES.stream().filter(one -> one.toString().matches(CHOSEN)).toList();
         if (chosen.isEmpty()) {
-            fail("there is no case " + CHOSEN);
+            fail("no case matches " + CHOSEN);
         }
         if (chosen.size() == 1) {
-            System.out.println(story(chosen.get(0)));
+            System.out.println(eventLog(chosen.get(0)));
         }
         Map<Interruption, Throwable> failures = new ConcurrentHashMap<>();
         AtomicInteger lost = new AtomicInteger();
@@ -102,14 +102,15 @@ class InterruptionTest {
                 .limit(FAILURES_SHOWN)
                 .map(one -> "-Dstave.interruption=" + one + "  " + failures.get(one))
                 .collect(Collectors.joining("\n"));
-        return failed.size() + " cases fail. To repeat one alone:\n" + list + "\n\nThe first:\n" + story(failed.get(0));
+        return failed.size() + " cases failed. To rerun one:\n" + list + "\n\nTrace of the first failure:\n"
+                + eventLog(failed.get(0));
     }
 
-    private static String story(Interruption one) {
+    private static String eventLog(Interruption one) {
         try {
-            return String.join("\n", InterruptionRun.of(one, true).story());
+            return String.join("\n", InterruptionRun.of(one, true).eventLog());
         } catch (Violation e) {
-            return story(e);
+            return eventLog(e);
         } catch (RuntimeException e) {
             return e.toString();
         }
@@ -117,12 +118,12 @@ class InterruptionTest {
 
     /** If this fails, add a {@link SimulatedProcedure} that exercises the new step. */
     @Test
-    void casesCoverEveryKindOfStep() {
+    void faultInjectionCasesCoverEveryControllerStepType() {
         assertEquals(Simulation.allKinds(), KINDS);
     }
 
     @Test
-    void everyProcedureKeepsItsNumberOfCases() {
+    void numberOfFaultInjectionCasesPerOperationIsUnchanged() {
         List<String> table = new ArrayList<>();
         for (SimulatedProcedure procedure : SimulatedProcedure.values()) {
             String name = procedure.name().toLowerCase(Locale.ROOT).replace('_', ' ');

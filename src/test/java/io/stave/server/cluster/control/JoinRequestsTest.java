@@ -25,12 +25,12 @@ class JoinRequestsTest {
 
     /** A node that returns without its data has a new id, and the cluster would wait for both ids. */
     @Test
-    void removedNodeIsNotReadmitted() {
-        JoinRequests applicants = new JoinRequests(node -> CompletableFuture.completedFuture(false), TIMER, () -> {});
-        CompletableFuture<Boolean> in = applicants.admit(node(2), new Joining("", null, FeatureVersions.LATEST));
-        assertEquals(1, applicants.pending().size());
-        applicants.cancel(node(2));
-        assertEquals(Map.of(), applicants.pending());
+    void cancelledJoinRequestFailsAndIsNoLongerPending() {
+        JoinRequests requests = new JoinRequests(node -> CompletableFuture.completedFuture(false), TIMER, () -> {});
+        CompletableFuture<Boolean> in = requests.admit(node(2), new Joining("", null, FeatureVersions.LATEST));
+        assertEquals(1, requests.pending().size());
+        requests.cancel(node(2));
+        assertEquals(Map.of(), requests.pending());
         assertFalse(in.join());
     }
 }

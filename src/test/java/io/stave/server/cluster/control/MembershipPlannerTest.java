@@ -28,7 +28,7 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void nodeCatchesUpBeforePromotion() {
+    void joiningNodeIsPromotedToVoterOnlyAfterCatchingUp() {
         ClusterModel cluster = new ClusterModel(1);
         cluster.joining.put(node(2), ANYWHERE);
         settle(cluster);
@@ -43,41 +43,41 @@ class MembershipPlannerTest {
 
     /** Its request was accepted while the last node of its release was still a member. */
     @Test
-    void nodeThatCannotReadTheLogIsNotAdded() {
+    void joiningNodeWithAnOlderFeatureVersionIsNotAdded() {
         ClusterModel cluster = new ClusterModel(3);
         cluster.joining.put(node(4), new Joining("", null, FeatureVersions.FIRST));
         settle(cluster);
         assertEquals(List.of(), cluster.learners);
-        cluster.forms = FeatureVersions.FIRST;
+        cluster.featureVersion = FeatureVersions.FIRST;
         settle(cluster);
         assertEquals(List.of(node(4)), cluster.learners);
     }
 
     /** Otherwise the quorum would grow from two of three to three of four nodes, one of them new. */
     @Test
-    void newNodeIsPromotedAfterTheLostOneLeaves() {
+    void newNodeStaysALearnerUntilTheDownVoterIsRemoved() {
         ClusterModel cluster = new ClusterModel(3);
-        cluster.silent.add(node(2));
+        cluster.down.add(node(2));
         cluster.joining.put(node(4), ANYWHERE);
         cluster.ready.add(node(4));
         settle(cluster);
         assertEquals(List.of(node(4)), cluster.learners);
-        assertTrue(cluster.state().hasJoined(node(4)), "it can do no more");
-        cluster.take(new NodeStep.Remove(node(2), ""));
+        assertTrue(cluster.state().hasJoined(node(4)), "joining as a learner counts as complete");
+        cluster.apply(new NodeStep.Remove(node(2), ""));
         settle(cluster);
         assertEquals(List.of(node(1), node(3), node(4)), cluster.voters);
     }
 
     @Test
-    void replacedNodeLeavesFirstIfLostAndOtherwiseLast() {
+    void replacedNodeIsRemovedBeforePromotionOnlyIfItIsDown() {
         for (boolean isLost : List.of(true, false)) {
             ClusterModel cluster = new ClusterModel(3);
             cluster.joining.put(node(4), new Joining("", node(2), FeatureVersions.LATEST));
             if (isLost) {
-                cluster.silent.add(node(2));
+                cluster.down.add(node(2));
             }
             settle(cluster);
-            assertEquals(3, cluster.voters.size(), "it stays until the new one has the data");
+            assertEquals(3, cluster.voters.size(), "the old node stays until its replacement has caught up");
             cluster.ready.add(node(4));
             List<Integer> sizes = new ArrayList<>();
             List<Step> unused = cluster.settle(planner, step -> sizes.add(cluster.voters.size()));
@@ -89,20 +89,20 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void replacedNodeStaysIfTheNewOneFailsToCatchUp() {
+    void replacedNodeStaysIfItsReplacementFailsToCatchUp() {
         ClusterModel cluster = new ClusterModel(3);
         cluster.joining.put(node(4), new Joining("", node(2), FeatureVersions.LATEST));
         settle(cluster);
-        cluster.silent.add(node(4));
+        cluster.down.add(node(4));
         settle(cluster);
         assertEquals(List.of(node(1), node(2), node(3)), cluster.voters);
     }
 
     @Test
-    void replacedLearnerIsRemoved() {
+    void replacedLearnerIsRemovedOnceItsReplacementJoins() {
         ClusterModel cluster = inTwoRegions();
         cluster.joining.put(node(5), new Joining("eu", node(4), FeatureVersions.LATEST));
-        cluster.places.put(node(5), "eu");
+        cluster.nodeRegions.put(node(5), "eu");
         cluster.ready.add(node(5));
         settle(cluster);
         assertEquals(Set.of(node(3), node(5)), Set.copyOf(cluster.learners));
@@ -112,7 +112,7 @@ class MembershipPlannerTest {
     /** Nodes 1 and 2 vote, 3 and 4 are in the other region. */
     private ClusterModel inTwoRegions() {
         ClusterModel cluster = new ClusterModel(4);
-        cluster.places.putAll(Map.of(node(1), "us", node(2), "us", node(3), "eu", node(4), "eu"));
+        cluster.nodeRegions.putAll(Map.of(node(1), "us", node(2), "us", node(3), "eu", node(4), "eu"));
         settle(cluster);
         assertEquals("us", cluster.regions.primary());
         assertEquals(List.of(node(1), node(2)), cluster.voters);
@@ -121,7 +121,7 @@ class MembershipPlannerTest {
 
     /** A node may have caught up before it has answered its first status poll. */
     @Test
-    void regionIsRecordedBeforeTheNodeIsAdded() {
+    void regionOfAJoiningNodeIsRecordedBeforeItIsAdded() {
         ClusterModel cluster = inTwoRegions();
         cluster.joining.put(node(5), new Joining("eu", null, FeatureVersions.LATEST));
         Step first = planner.next(cluster.state());
@@ -129,12 +129,12 @@ class MembershipPlannerTest {
                 first instanceof NodeStep.SaveRegions noted
                         && noted.regions().of(node(5)).equals("eu"),
                 "" + first);
-        cluster.take(first);
+        cluster.apply(first);
         assertEquals(new NodeStep.Add(node(5)), planner.next(cluster.state()));
     }
 
     @Test
-    void regionSwitchMovesVotersOneByOneAndLeaderLast() {
+    void primaryRegionChangeMovesVotersOneByOneAndTheLeaderLast() {
         ClusterModel cluster = inTwoRegions();
         cluster.regions = cluster.regions.withPrimary("eu");
         List<Step> steps = cluster.settle(planner, step -> assertTrue(cluster.voters.size() >= 2, "" + step));
@@ -148,7 +148,7 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void survivingRegionBecomesPrimary() {
+    void survivingRegionBecomesPrimaryWhenThePrimaryIsLost() {
         ClusterModel cluster = inTwoRegions();
         cluster.self = node(3);
         cluster.voters.clear();
@@ -165,7 +165,7 @@ class MembershipPlannerTest {
 
     /** The leader failed in the middle of a role change. */
     @Test
-    void nodeRemovedForARoleChangeIsReadded() {
+    void interruptedRoleChangeIsFinishedByAddingTheNodeBack() {
         ClusterModel cluster = inTwoRegions();
         cluster.learners.remove(node(4));
         cluster.regions = cluster.regions.changing(node(4).toString());
@@ -182,17 +182,17 @@ class MembershipPlannerTest {
 
     /** Nodes join, leave and fail in random order. No step may cost the cluster its majority. */
     @Test
-    void noStepLosesTheMajority() {
+    void randomMembershipChangesNeverLoseTheQuorum() {
         Random random = new Random(1);
         ClusterModel cluster = new ClusterModel(3);
         for (int i = 0; i < 20_000; i++) {
             PeerId node = node(2 + random.nextInt(7));
             int dead = cluster.state().silent(cluster.voters).size();
             switch (random.nextInt(6)) {
-                case 0 -> cluster.silent.remove(node);
+                case 0 -> cluster.down.remove(node);
                 case 1 -> {
                     if (!cluster.voters.contains(node) || 2 * (dead + 1) < cluster.voters.size()) {
-                        cluster.silent.add(node);
+                        cluster.down.add(node);
                     }
                 }
                 case 2 ->
@@ -204,7 +204,7 @@ class MembershipPlannerTest {
                                     FeatureVersions.LATEST));
                 case 3 -> cluster.joining.remove(node);
                 case 4 -> {
-                    if (!cluster.silent.contains(node) && cluster.learners.contains(node)) {
+                    if (!cluster.down.contains(node) && cluster.learners.contains(node)) {
                         cluster.ready.add(node);
                     }
                 }
@@ -219,16 +219,17 @@ class MembershipPlannerTest {
         if (step == null) {
             return;
         }
-        cluster.take(step);
+        cluster.apply(step);
         cluster.ready.retainAll(cluster.state().members());
         List<PeerId> after = cluster.voters;
         int dead = cluster.state().silent(after).size();
-        assertTrue(2 * dead < after.size(), step + " leaves " + after + " without " + cluster.silent);
+        assertTrue(
+                2 * dead < after.size(), step + " leaves voters " + after + " without a quorum; down: " + cluster.down);
         assertTrue(Math.abs(after.size() - before.size()) <= 1, "one change at a time: " + step);
         if (after.size() > before.size()) {
             assertTrue(
                     step instanceof NodeStep.ChangeRole change && cluster.ready.contains(change.member()), "" + step);
-            assertTrue(after.size() != 4 || dead == 0, "four would need all others: " + step);
+            assertTrue(after.size() != 4 || dead == 0, "a group of four would need all three live voters: " + step);
         }
     }
 }

@@ -17,14 +17,14 @@ import org.junit.jupiter.api.function.Executable;
 /** Tests the validation of operator requests, and the errors for those that would endanger data. */
 class OperatorRequestsTest {
 
-    private static void assertRefused(String why, Executable wish) {
+    private static void assertRefused(String why, Executable request) {
         String message =
-                String.valueOf(assertThrows(ServiceException.class, wish).getMessage());
+                String.valueOf(assertThrows(ServiceException.class, request).getMessage());
         assertTrue(message.contains(why), message);
     }
 
     @Test
-    void lastNodeCannotBeRemoved() {
+    void lastVoterCannotBeRemoved() {
         assertRefused("only copy", () -> OperatorRequests.requireRemovable(new ClusterModel(1).state(), node(1)));
         ClusterModel cluster = new ClusterModel(1);
         cluster.learners.add(node(2));
@@ -34,9 +34,9 @@ class OperatorRequestsTest {
 
     /** Otherwise every write would wait for the node that is down, and the removal could not even be undone. */
     @Test
-    void nodeNeededForAMajorityCannotBeRemoved() {
+    void nodeNeededForTheQuorumCannotBeRemoved() {
         ClusterModel cluster = new ClusterModel(3);
-        cluster.silent.add(node(2));
+        cluster.down.add(node(2));
         assertRefused(
                 "10.0.0.2:7380, which does not answer",
                 () -> OperatorRequests.requireRemovable(cluster.state(), node(3)));
@@ -48,7 +48,7 @@ class OperatorRequestsTest {
         List<PeerId> voters = List.of(node(1), node(2));
         List<String> first = OperatorRequests.addDraining(List.of(), node(1), voters);
         assertEquals(List.of(node(1).toString()), first);
-        assertEquals(first, OperatorRequests.addDraining(first, node(1), voters), "somebody asks again");
+        assertEquals(first, OperatorRequests.addDraining(first, node(1), voters), "a repeated request changes nothing");
         assertRefused("add a node first", () -> OperatorRequests.addDraining(first, node(2), voters));
     }
 
@@ -58,26 +58,26 @@ class OperatorRequestsTest {
         assertEquals(new NodeStep.Remove(node(2), "!"), OperatorRequests.remove(cluster.state(), node(2), "!"));
         cluster.voters.remove(node(2));
         cluster.regions = cluster.regions.changing(node(2).toString());
-        cluster.take(OperatorRequests.remove(cluster.state(), node(2), "!"));
-        assertEquals(List.of(), cluster.settle(new MembershipPlanner()), "it does not come back");
+        cluster.apply(OperatorRequests.remove(cluster.state(), node(2), "!"));
+        assertEquals(List.of(), cluster.settle(new MembershipPlanner()), "the node must not be added back");
     }
 
     /** With two nodes, the other one would have to agree, and if it failed just then neither could become leader. */
     @Test
-    void leaderTransfersLeadershipBeforeRemoval() {
+    void leaderTransfersLeadershipBeforeRemovingItself() {
         ClusterModel cluster = new ClusterModel(4);
-        cluster.silent.add(node(2));
+        cluster.down.add(node(2));
         assertEquals(new NodeStep.TransferLeadership(node(3)), OperatorRequests.remove(cluster.state(), node(1), "!"));
         assertEquals(new NodeStep.Remove(node(2), "!"), OperatorRequests.remove(cluster.state(), node(2), "!"));
     }
 
     @Test
-    void concurrentRemovalsKeepAMajority() {
+    void secondConcurrentRemovalIsRejectedIfItWouldLoseTheQuorum() {
         ClusterModel cluster = new ClusterModel(4);
-        cluster.silent.add(node(4));
+        cluster.down.add(node(4));
         OperatorRequests.requireRemovable(cluster.state(), node(2));
         OperatorRequests.requireRemovable(cluster.state(), node(3));
-        cluster.take(OperatorRequests.remove(cluster.state(), node(2), "!"));
+        cluster.apply(OperatorRequests.remove(cluster.state(), node(2), "!"));
         assertRefused("would wait for", () -> OperatorRequests.remove(cluster.state(), node(3), "!"));
     }
 
@@ -86,22 +86,22 @@ class OperatorRequestsTest {
     void unreachableRegionCannotBecomePrimary() {
         ClusterModel cluster = new ClusterModel(3);
         assertRefused("no node has named a region", () -> OperatorRequests.makePrimary(cluster.state(), "eu"));
-        cluster.places.putAll(Map.of(node(1), "us", node(2), "us", node(3), "eu"));
+        cluster.nodeRegions.putAll(Map.of(node(1), "us", node(2), "us", node(3), "eu"));
         List<Step> unused = cluster.settle(new MembershipPlanner());
         assertRefused("there are nodes in eu, us", () -> OperatorRequests.makePrimary(cluster.state(), "mars"));
         assertNull(OperatorRequests.makePrimary(cluster.state(), "us"));
         assertEquals(
                 new NodeStep.SaveRegions(cluster.regions.withPrimary("eu")),
                 OperatorRequests.makePrimary(cluster.state(), "eu"));
-        cluster.silent.add(node(3));
+        cluster.down.add(node(3));
         assertRefused("10.0.0.3:7380 does not", () -> OperatorRequests.makePrimary(cluster.state(), "eu"));
     }
 
     /** Otherwise no node could host the shards, and the removal would never finish. */
     @Test
-    void regionBeingRemovedCannotBecomePrimary() {
+    void regionWhoseNodesAreAllLeavingCannotBecomePrimary() {
         ClusterModel cluster = new ClusterModel(3);
-        cluster.places.putAll(Map.of(node(1), "us", node(2), "us", node(3), "eu"));
+        cluster.nodeRegions.putAll(Map.of(node(1), "us", node(2), "us", node(3), "eu"));
         List<Step> unused = cluster.settle(new MembershipPlanner());
         cluster.map = cluster.map.leaving(List.of(node(3).toString()));
         assertRefused("are being removed", () -> OperatorRequests.makePrimary(cluster.state(), "eu"));

@@ -55,7 +55,7 @@ final class PlacementGoal {
             }
         }
         return places.held.size() > places.nodes.size()
-                ? "nodes vote in shards that do not vote: " + places.held
+                ? "some shard voters are on nodes that are not cluster voters: " + places.held
                 : places.uneven();
     }
 
@@ -67,7 +67,7 @@ final class PlacementGoal {
                 .distinct()
                 .count();
         return used < Math.min(all.size(), part.members().size())
-                ? "shard " + part.number() + " lies in " + used + " zones, and there are " + all
+                ? "shard " + part.number() + " spans only " + used + " zones out of " + all
                 : "";
     }
 

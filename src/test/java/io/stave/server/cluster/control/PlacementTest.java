@@ -71,33 +71,34 @@ class PlacementTest {
 
     @ParameterizedTest
     @ValueSource(ints = {3, 4, 10, 100})
-    void newNodeGetsItsShareWithMinimalMovement(int count) {
+    void addingANodeRebalancesWithMinimalReplicaMovement(int count) {
         List<Node> nodes = nodes(count);
         Map<Integer, List<String>> before = Placement.of(nodes, REPLICAS, shards(2 * count));
         assertEven(before, count);
-        assertEquals(before, Placement.of(nodes, REPLICAS, before), "who has what he wants wants nothing more");
+        assertEquals(before, Placement.of(nodes, REPLICAS, before), "a balanced placement should be stable");
 
         nodes.add(node(count, ""));
         Map<Integer, List<String>> after = Placement.of(nodes, REPLICAS, before);
         assertEven(after, count + 1);
-        assertTrue(moved(before, after) <= 2 * REPLICAS, () -> moved(before, after) + " replicas have moved");
+        assertTrue(moved(before, after) <= 2 * REPLICAS, () -> moved(before, after) + " replicas moved");
 
         nodes.remove(0);
         Map<Integer, List<String>> left = Placement.of(nodes, REPLICAS, after);
         assertEven(left, count);
         int had = loads(after).get("10.0.0.0:7380");
-        assertTrue(moved(after, left) <= had + 2, () -> moved(after, left) + " have moved for " + had);
+        assertTrue(
+                moved(after, left) <= had + 2, () -> moved(after, left) + " replicas moved, but the minimum is " + had);
     }
 
     @Test
     @Tag("long")
-    void movementStaysMinimalWithAThousandNodes() {
-        newNodeGetsItsShareWithMinimalMovement(1_000);
+    void rebalancingAThousandNodesMovesFewReplicas() {
+        addingANodeRebalancesWithMinimalReplicaMovement(1_000);
     }
 
     @ParameterizedTest
     @ValueSource(ints = {3, 4, 10, 100})
-    void weightChangeRebalancesWithMinimalMovement(int count) {
+    void nodeWeightChangeRebalancesWithMinimalReplicaMovement(int count) {
         List<Node> nodes = nodes(count);
         int shards = 4 * count;
         Map<Integer, List<String>> before = Placement.of(nodes, REPLICAS, shards(shards));
@@ -107,7 +108,9 @@ class PlacementTest {
         double share = 2.0 * shards / (count + 1);
         int gained = loads(after).get(heavy) - loads(before).get(heavy);
         assertEquals(Math.min(shards, REPLICAS * share), loads(after).get(heavy), 2);
-        assertTrue(moved(before, after) <= gained + 2, () -> moved(before, after) + " have moved for " + gained);
+        assertTrue(
+                moved(before, after) <= gained + 2,
+                () -> moved(before, after) + " replicas moved, but the minimum is " + gained);
         assertEquals(
                 share,
                 after.values().stream()
@@ -119,11 +122,13 @@ class PlacementTest {
         nodes.set(0, node(0, ""));
         Map<Integer, List<String>> back = Placement.of(nodes, REPLICAS, after);
         assertEven(back, count);
-        assertTrue(moved(after, back) <= gained + 2, () -> moved(after, back) + " have moved for " + gained);
+        assertTrue(
+                moved(after, back) <= gained + 2,
+                () -> moved(after, back) + " replicas moved, but the minimum is " + gained);
     }
 
     @Test
-    void nodeUsesReportedWeightAndKeepsReplicasUntilItReports() {
+    void placementUsesReportedWeightsAndKeepsUnreportedNodesAsIs() {
         assertEquals(
                 new Node("a", "north", 3, true),
                 Node.of("a", NodeReport.decode(Fields.of("zone", "north", "weight", 3)), true));
@@ -138,7 +143,7 @@ class PlacementTest {
                             .weight());
         }
         assertEquals(
-                1, Node.of("a", NodeReport.decode(Fields.of("zone", "")), true).weight(), "where nobody has said");
+                1, Node.of("a", NodeReport.decode(Fields.of("zone", "")), true).weight(), "the default weight is 1");
 
         List<Node> nodes = nodes(6);
         nodes.set(0, new Node(nodes.get(0).name(), "", 3, true));
@@ -148,7 +153,7 @@ class PlacementTest {
     }
 
     @Test
-    void replicasSpanZonesAndFollowWeights() {
+    void replicasAreSpreadAcrossZonesInProportionToNodeWeight() {
         List<Node> nodes = new ArrayList<>();
         for (int number = 0; number < 9; number++) {
             nodes.add(new Node("10.0.0." + number + ":7380", "zone" + number % 3, number < 3 ? 2 : 1, true));
@@ -184,7 +189,7 @@ class PlacementTest {
     }
 
     @Test
-    void secondaryRegionsGetOneReplicaPerShardEvenlySpread() {
+    void eachSecondaryRegionGetsOneEvenlyPlacedReplicaPerShard() {
         List<Node> nodes = nodes(13);
         Map<String, List<Node>> regions =
                 new TreeMap<>(Map.of("us", nodes.subList(0, 5), "eu", nodes.subList(5, 9), "ap", nodes.subList(9, 11)));
@@ -213,7 +218,7 @@ class PlacementTest {
 
     /** The caller adds or drops one replica at a time and then recomputes the placement. */
     @Test
-    void singleStepsConvergeOnThePlacement() {
+    void movingOneReplicaAtATimeConvergesOnAStablePlacement() {
         Random random = new Random(7);
         for (int round = 0; round < 30; round++) {
             List<Node> nodes = new ArrayList<>();
@@ -235,7 +240,7 @@ class PlacementTest {
             int steps = 0;
             while (step(now, Placement.of(nodes, REPLICAS, now))) {
                 int taken = ++steps;
-                assertTrue(taken < 500, "it goes round in circles");
+                assertTrue(taken < 500, "the placement does not converge");
             }
         }
     }

@@ -46,40 +46,40 @@ class PlannerRunnerTest {
     }
 
     @AfterEach
-    void rest() {
+    void restoreLogger() {
         LOG.setLevel(BEFORE);
         LOG.removeHandler(handler);
         LOG.setUseParentHandlers(true);
     }
 
     @Test
-    void failingPlannerYieldsNoStepAndIsLoggedOnce() {
+    void plannerThatKeepsThrowingYieldsNoStepAndIsLoggedOnce() {
         boolean[] fails = {true};
-        PlannerRunner agenda = new PlannerRunner("planning", state -> {
+        PlannerRunner runner = new PlannerRunner("planning", state -> {
             if (fails[0]) {
-                throw new IllegalStateException("a test wants it");
+                throw new IllegalStateException("injected failure");
             }
             return null;
         });
-        assertNull(agenda.next(STATE));
-        assertNull(agenda.next(STATE));
-        assertFalse(agenda.isDone(), "nobody knows");
+        assertNull(runner.next(STATE));
+        assertNull(runner.next(STATE));
+        assertFalse(runner.isDone(), "a failed planner is not done");
         assertEquals(List.of("planning failed and will be tried again"), logged);
         fails[0] = false;
-        assertNull(agenda.next(STATE));
-        assertTrue(agenda.isDone());
+        assertNull(runner.next(STATE));
+        assertTrue(runner.isDone());
         fails[0] = true;
-        assertNull(agenda.next(STATE));
-        assertEquals(2, logged.size(), "it failed anew");
+        assertNull(runner.next(STATE));
+        assertEquals(2, logged.size(), "a new failure should be logged again");
     }
 
-    /** Otherwise a step that always fails would starve the others. */
+    /** Otherwise a step that always fails would starve all other steps. */
     @Test
-    void ineffectiveStepIsSkippedOnce() {
-        PlannerRunner agenda = new PlannerRunner("planning", state -> new NodeStep.Add(ClusterModel.node(2)));
-        assertEquals(new NodeStep.Add(ClusterModel.node(2)), agenda.next(STATE));
-        assertNull(agenda.next(STATE));
-        assertFalse(agenda.isDone());
-        assertEquals(new NodeStep.Add(ClusterModel.node(2)), agenda.next(STATE));
+    void plannerStepThatHadNoEffectIsSkippedForOneRound() {
+        PlannerRunner runner = new PlannerRunner("planning", state -> new NodeStep.Add(ClusterModel.node(2)));
+        assertEquals(new NodeStep.Add(ClusterModel.node(2)), runner.next(STATE));
+        assertNull(runner.next(STATE));
+        assertFalse(runner.isDone());
+        assertEquals(new NodeStep.Add(ClusterModel.node(2)), runner.next(STATE));
     }
 }

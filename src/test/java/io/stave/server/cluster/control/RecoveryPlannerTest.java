@@ -24,12 +24,12 @@ class RecoveryPlannerTest {
         List<Step> unused = cluster.settle(new ShardPlanner());
         List<PeerId> lost =
                 cluster.voters(2).subList(1, 3).stream().map(cluster::member).toList();
-        cluster.silent.addAll(lost);
+        cluster.down.addAll(lost);
         return lost;
     }
 
     @Test
-    void shardWaitsForNodesThatMayReturn() {
+    void shardWithoutAQuorumIsNotRecoveredWhileNodesMayReturn() {
         List<PeerId> unused = lose();
         assertEquals(List.of(), cluster.settle(planner));
         assertFalse(cluster.isLed(2));
@@ -37,7 +37,7 @@ class RecoveryPlannerTest {
 
     /** It is still a member and may hold the only copy of some data. */
     @Test
-    void shardWaitsForDownNodeEvenIfAnotherWasAbandoned() {
+    void shardIsNotForciblyRecoveredIfOnlyOneDownNodeWasAbandoned() {
         List<PeerId> lost = lose();
         cluster.epochs = Epochs.NONE.with(1, List.of(lost.get(0).toString()));
         List<Step> steps = cluster.settle(planner);
@@ -50,7 +50,7 @@ class RecoveryPlannerTest {
     }
 
     @Test
-    void shardRecoversWithoutAbandonedNodes() {
+    void shardIsRecoveredOnceItsDownNodesAreAbandoned() {
         PeerId left = cluster.state().members().get(0);
         List<PeerId> lost = lose();
         cluster.epochs = Epochs.NONE.with(1, lost.stream().map(PeerId::toString).toList());
@@ -65,7 +65,7 @@ class RecoveryPlannerTest {
     }
 
     @Test
-    void healthyClusterNeedsNoRecovery() {
+    void noRecoveryIsPlannedForAHealthyCluster() {
         assertNull(planner.next(new ClusterModel(1).state()));
         assertEquals(List.of(), new ClusterModel(3).settle(planner));
         assertEquals(node(1), cluster.self);

@@ -33,7 +33,7 @@ class ShardPlannerTest {
                 .forEach(part -> assertTrue(cluster.isSound(part.number()), "" + step)));
     }
 
-    private ClusterModel divided(int nodes, int shards) {
+    private ClusterModel sharded(int nodes, int shards) {
         ClusterModel cluster = new ClusterModel(nodes);
         cluster.map = cluster.map.withMinShards(shards);
         List<Step> unused = settle(cluster);
@@ -53,28 +53,28 @@ class ShardPlannerTest {
     }
 
     @Test
-    void clusterHasNoShardsUntilRequested() {
+    void clusterIsNotShardedUntilTheOperatorRequestsIt() {
         ClusterModel cluster = new ClusterModel(3);
-        cluster.pass();
+        cluster.tick();
         assertNull(planner.next(cluster.state()));
     }
 
     @Test
-    void childInheritsStateOnlyIfAllNodesSupportIt() {
+    void childShardInheritsStateOnlyIfAllNodesSupportIt() {
         ClusterModel cluster = new ClusterModel(3);
         cluster.map = cluster.map.withMinShards(1).beginSplit(1, 0);
-        cluster.pass();
+        cluster.tick();
         for (int forms : new int[] {FeatureVersions.FIRST, FeatureVersions.INHERITANCE}) {
-            cluster.forms = forms;
+            cluster.featureVersion = forms;
             assertTrue(planner.next(cluster.state()) instanceof ShardStep.Sequence both
-                    && both.first() instanceof ShardStep.Split give
-                    && give.inherits() == (forms == FeatureVersions.INHERITANCE));
+                    && both.first() instanceof ShardStep.Split split
+                    && split.inherits() == (forms == FeatureVersions.INHERITANCE));
         }
     }
 
     @Test
     void requestedShardsGetThreeEvenlySpreadReplicas() {
-        ClusterModel cluster = divided(5, 10);
+        ClusterModel cluster = sharded(5, 10);
         for (Part part : cluster.map.shards()) {
             assertEquals(ShardMap.REPLICAS, cluster.voters(part.number()).size());
             assertEquals(List.of(), cluster.learners(part.number()));
@@ -86,11 +86,11 @@ class ShardPlannerTest {
 
     @Test
     void lostReplicaIsRecreatedAfterAGracePeriod() {
-        ClusterModel cluster = divided(3, 1);
+        ClusterModel cluster = sharded(3, 1);
         PeerId lost = cluster.voters(2).get(2);
         cluster.lose(lost, 2);
-        for (int look = 1; look < ReplicaPlanner.CONFIRM_TICKS; look++) {
-            cluster.pass();
+        for (int tick = 1; tick < ReplicaPlanner.CONFIRM_TICKS; tick++) {
+            cluster.tick();
             assertNull(planner.next(cluster.state()));
         }
         List<Step> unused = settle(cluster);
@@ -100,27 +100,27 @@ class ShardPlannerTest {
 
     private void run(ClusterModel cluster, int seconds) {
         for (int second = 0; second < seconds; second++) {
-            cluster.pass();
+            cluster.tick();
             Step step = planner.next(cluster.state());
             if (step != null) {
-                cluster.take(step);
+                cluster.apply(step);
             }
         }
     }
 
     /** Node 5 has joined and receives this many bytes per second; node 4 is lost and being removed. */
     private ClusterModel withSlowNewNode(long rate) {
-        ClusterModel cluster = divided(4, 4);
+        ClusterModel cluster = sharded(4, 4);
         cluster.voters.add(node(5));
         cluster.stuck.put(node(5).getEndpoint(), rate);
         run(cluster, 10);
-        cluster.silent.add(node(4));
+        cluster.down.add(node(4));
         cluster.map = cluster.map.leaving(List.of(node(4).toString()));
         return cluster;
     }
 
     @Test
-    void stuckReplicaIsPlacedElsewhereAndItsNodeIsTriedAgainLater() {
+    void stalledReplicaIsMovedAndItsNodeIsUsedAgainLater() {
         ClusterModel cluster = withSlowNewNode(125_000);
         run(cluster, 90);
         for (Part part : cluster.map.shards()) {
@@ -135,7 +135,7 @@ class ShardPlannerTest {
     }
 
     @Test
-    void replicaThatMakesProgressIsKept() {
+    void slowReplicaThatMakesProgressIsNotMoved() {
         ClusterModel cluster = withSlowNewNode(1_000_000);
         run(cluster, 600);
         assertTrue(cluster.map.shards().stream()
@@ -143,9 +143,9 @@ class ShardPlannerTest {
     }
 
     @Test
-    void stuckVoterIsReplacedOnlyIfAnotherNodeIsFree() {
+    void stalledVoterIsReplacedOnlyIfASpareNodeExists() {
         for (int count = 3; count <= 4; count++) {
-            ClusterModel cluster = divided(count, 1);
+            ClusterModel cluster = sharded(count, 1);
             PeerId voter = cluster.voters(2).stream()
                     .filter(one -> !cluster.leads().containsKey(one.getEndpoint()))
                     .findFirst()
@@ -159,12 +159,12 @@ class ShardPlannerTest {
     }
 
     @Test
-    void nodeThatCannotCreateReplicasIsAvoided() {
-        ClusterModel cluster = divided(3, 4);
+    void nodeThatCannotCreateReplicasIsExcludedFromPlacement() {
+        ClusterModel cluster = sharded(3, 4);
         cluster.voters.add(node(4));
         Planners planners = new Planners();
         for (int second = 0; second < 30; second++) {
-            cluster.pass();
+            cluster.tick();
             Step step = planners.next(cluster.state());
             assertTrue(step == null || step instanceof ShardStep.CreateReplica, "" + step);
         }
@@ -173,16 +173,16 @@ class ShardPlannerTest {
 
     /** It may return, and its data then need not be copied. */
     @Test
-    void downNodeKeepsItsReplicas() {
-        ClusterModel cluster = divided(4, 1);
+    void replicasAreNotMovedOffANodeThatIsMerelyDown() {
+        ClusterModel cluster = sharded(4, 1);
         PeerId down = cluster.voters(2).get(2);
-        cluster.silent.add(cluster.member(down));
+        cluster.down.add(cluster.member(down));
         assertEquals(List.of(), settle(cluster));
     }
 
     @Test
-    void leavingNodeIsDrainedFirst() {
-        ClusterModel cluster = divided(4, 4);
+    void leavingNodeIsDrainedBeforeItIsRemoved() {
+        ClusterModel cluster = sharded(4, 4);
         PeerId leaving = node(2);
         cluster.map = cluster.map.leaving(List.of(leaving.toString()));
         List<Step> steps = cluster.settle(planner, step -> {
@@ -200,7 +200,7 @@ class ShardPlannerTest {
 
     private ClusterModel twoShardsInTwoRegions() {
         ClusterModel cluster = new ClusterModel(4);
-        cluster.places.putAll(Map.of(node(1), "us", node(2), "us", node(3), "eu", node(4), "eu"));
+        cluster.nodeRegions.putAll(Map.of(node(1), "us", node(2), "us", node(3), "eu", node(4), "eu"));
         List<Step> unused = cluster.settle(new MembershipPlanner());
         cluster.map = cluster.map.withMinShards(2);
         List<Step> unusedToo = settle(cluster);
@@ -217,13 +217,13 @@ class ShardPlannerTest {
     }
 
     @Test
-    void secondaryRegionsGetOneLearnerEach() {
+    void everyShardGetsOneLearnerInEachSecondaryRegion() {
         ClusterModel cluster = twoShardsInTwoRegions();
         assertVoteIn(cluster, nodes(1, 2), nodes(3, 4));
     }
 
     @Test
-    void shardsFollowAChangeOfPrimaryRegion() {
+    void shardVotersMoveToTheNewPrimaryRegion() {
         ClusterModel cluster = twoShardsInTwoRegions();
         cluster.regions = cluster.regions.withPrimary("eu");
         List<Step> steps = settle(cluster);
@@ -233,20 +233,20 @@ class ShardPlannerTest {
 
     /** Otherwise shards would drop their replicas for ones that cannot be created. */
     @Test
-    void shardsStayPutWhileMostOfThePrimaryRegionIsDown() {
+    void shardsDoNotMoveToAPrimaryRegionThatIsMostlyDown() {
         ClusterModel cluster = new ClusterModel(5);
-        cluster.places.putAll(Map.of(node(1), "us", node(2), "us", node(3), "eu", node(4), "eu", node(5), "eu"));
+        cluster.nodeRegions.putAll(Map.of(node(1), "us", node(2), "us", node(3), "eu", node(4), "eu", node(5), "eu"));
         List<Step> unused = cluster.settle(new MembershipPlanner());
         cluster.map = cluster.map.withMinShards(1);
         List<Step> unusedToo = settle(cluster);
         cluster.regions = cluster.regions.withPrimary("eu");
-        cluster.silent.addAll(List.of(node(3), node(4)));
+        cluster.down.addAll(List.of(node(3), node(4)));
         assertEquals(List.of(), settle(cluster));
     }
 
     @Test
     void replicaIsPromotedOnlyAfterCatchingUp() {
-        ClusterModel cluster = divided(4, 1);
+        ClusterModel cluster = sharded(4, 1);
         PeerId lost = cluster.voters(2).get(2);
         cluster.lose(lost, 2);
         cluster.copies = false;
@@ -261,24 +261,24 @@ class ShardPlannerTest {
     /** The missing replica may still be needed as a voter. */
     @Test
     void noReplicaIsDroppedWithoutAReachableMajority() {
-        ClusterModel cluster = divided(3, 1);
+        ClusterModel cluster = sharded(3, 1);
         cluster.lose(cluster.voters(2).get(2), 2);
-        cluster.silent.add(cluster.member(cluster.voters(2).get(1)));
+        cluster.down.add(cluster.member(cluster.voters(2).get(1)));
         assertEquals(List.of(), settle(cluster));
     }
 
     /** Its group may just have changed without the node knowing yet. */
     @Test
     void orphanedReplicaIsDeletedAfterAGracePeriod() {
-        ClusterModel cluster = divided(4, 1);
+        ClusterModel cluster = sharded(4, 1);
         PeerId spare = IntStream.rangeClosed(1, 4)
                 .mapToObj(ClusterModel::node)
                 .filter(node -> !nodes(cluster.voters(2)).contains(node.getEndpoint()))
                 .findFirst()
                 .orElseThrow();
-        cluster.take(new ShardStep.CreateReplica(spare.getEndpoint(), 2));
-        for (int look = 1; look < ReplicaPlanner.CONFIRM_TICKS; look++) {
-            cluster.pass();
+        cluster.apply(new ShardStep.CreateReplica(spare.getEndpoint(), 2));
+        for (int tick = 1; tick < ReplicaPlanner.CONFIRM_TICKS; tick++) {
+            cluster.tick();
             assertNull(planner.next(cluster.state()));
         }
         assertEquals(1, settle(cluster).size());
@@ -287,51 +287,51 @@ class ShardPlannerTest {
 
     /** Until then, the parent shard must retain the child's data. */
     @Test
-    void splitCompletesWhenAllReplicasExist() {
+    void shardSplitCompletesOnlyOnceAllChildReplicasExist() {
         ClusterModel cluster = new ClusterModel(3);
         cluster.map = cluster.map.withMinShards(1);
-        cluster.silent.add(node(3));
+        cluster.down.add(node(3));
         List<Step> unused = settle(cluster);
         assertEquals(1, cluster.map.shards().get(0).parent());
-        cluster.silent.clear();
+        cluster.down.clear();
         List<Step> unusedToo = settle(cluster);
         assertEquals(0, cluster.map.shards().get(0).parent());
     }
 
     /** The parent shard has lost the split in a quorum recovery. */
     @Test
-    void splitIsRepeatedIfNoNodeCreatedTheChild() {
-        ClusterModel cluster = divided(3, 1);
+    void shardSplitIsRetriedIfNoNodeCreatedTheChildShard() {
+        ClusterModel cluster = sharded(3, 1);
         int made = cluster.map.next();
         cluster.map = cluster.map
                 .withMinShards(2)
                 .beginSplit(2, Slots.COUNT / 2)
                 .finishSplit(2, cluster.voters(2), List.of());
         List<Step> steps = settle(cluster);
-        assertTrue(steps.get(0) instanceof ShardStep.Split give && give.into() == made, "" + steps);
+        assertTrue(steps.get(0) instanceof ShardStep.Split split && split.into() == made, "" + steps);
         assertEquals(3, cluster.voters(made).size());
     }
 
     @Test
-    void leavingNodeStaysWhileTheHomeGroupNeedsIt() {
-        ClusterModel cluster = divided(3, 1);
+    void leavingNodeIsNotRemovedWhileTheMetadataQuorumNeedsIt() {
+        ClusterModel cluster = sharded(3, 1);
         cluster.learners.add(node(4));
         cluster.map = cluster.map.leaving(List.of(node(2).toString()));
-        cluster.silent.add(node(3));
+        cluster.down.add(node(3));
         List<Step> unused = settle(cluster);
         assertTrue(cluster.voters.contains(node(2)));
     }
 
     /** It is unknown whether the node hosts a replica that is still needed. */
     @Test
-    void noNodeLeavesWhileAShardIsLeaderless() {
-        ClusterModel cluster = divided(7, 1);
+    void noNodeIsRemovedWhileAShardIsLeaderless() {
+        ClusterModel cluster = sharded(7, 1);
         List<PeerId> group = cluster.voters(2).stream().map(cluster::member).toList();
         PeerId leaving = cluster.voters.stream()
                 .filter(node -> !group.contains(node))
                 .findFirst()
                 .orElseThrow();
-        cluster.silent.addAll(group.subList(0, 2));
+        cluster.down.addAll(group.subList(0, 2));
         cluster.map = cluster.map.leaving(List.of(leaving.toString()));
         List<Step> unused = settle(cluster);
         assertTrue(cluster.voters.contains(leaving));
@@ -339,32 +339,32 @@ class ShardPlannerTest {
 
     @Test
     void oversizedShardIsSplit() {
-        ClusterModel cluster = divided(3, 1);
+        ClusterModel cluster = sharded(3, 1);
         cluster.bytes = ShardPlanner.MAX_SHARD_BYTES + 1;
-        cluster.pass();
+        cluster.tick();
         Step step = planner.next(cluster.state());
         assertTrue(step instanceof ShardStep.SaveMap save && save.map().part(2).into() != 0, "" + step);
     }
 
     @Test
-    void shardBusyForAMinuteIsSplitIfANodeIsIdle() {
-        ClusterModel cluster = divided(3, 1);
+    void shardUnderSustainedLoadIsSplitIfANodeIsIdle() {
+        ClusterModel cluster = sharded(3, 1);
         cluster.writes = ShardCondition.BUSY_WRITES_PER_SECOND + 1;
-        for (int look = 0; look < ShardPlanner.BUSY_TICKS; look++) {
+        for (int tick = 0; tick < ShardPlanner.BUSY_TICKS; tick++) {
             assertNull(planner.next(cluster.state()));
-            cluster.pass();
+            cluster.tick();
         }
         assertNotNull(planner.next(cluster.state()));
-        ClusterModel full = divided(3, 3);
+        ClusterModel full = sharded(3, 3);
         full.writes = ShardCondition.BUSY_WRITES_PER_SECOND + 1;
         assertEquals(List.of(), settle(full));
     }
 
     /** If the first node left, the majority would depend on the lost one. */
     @Test
-    void lostLeavingNodeDoesNotBlockOtherRemovals() {
-        ClusterModel cluster = divided(3, 1);
-        cluster.silent.add(node(3));
+    void removalOfADownNodeDoesNotBlockOtherRemovals() {
+        ClusterModel cluster = sharded(3, 1);
+        cluster.down.add(node(3));
         cluster.map = cluster.map.leaving(List.of(node(2).toString(), node(3).toString()));
         List<Step> unused = settle(cluster);
         assertEquals(List.of(node(1)), cluster.voters);
@@ -372,13 +372,13 @@ class ShardPlannerTest {
 
     /** Its shard may need it if another replica has just been lost. */
     @Test
-    void leavingNodeStaysWhileAShardNeedsIt() {
-        ClusterModel cluster = divided(3, 1);
+    void leavingNodeIsNotRemovedWhileAShardQuorumNeedsIt() {
+        ClusterModel cluster = sharded(3, 1);
         PeerId leaving = cluster.voters(2).get(2);
         cluster.map = cluster.map.leaving(List.of(cluster.member(leaving).toString()));
         cluster.damage(cluster.voters(2).get(1), 2);
-        for (int look = 1; look < ReplicaPlanner.CONFIRM_TICKS; look++) {
-            cluster.pass();
+        for (int tick = 1; tick < ReplicaPlanner.CONFIRM_TICKS; tick++) {
+            cluster.tick();
             assertNull(planner.next(cluster.state()));
         }
         assertEquals(3, cluster.voters(2).size());
@@ -386,17 +386,17 @@ class ShardPlannerTest {
 
     /** Otherwise the next failure would stop the shard, although a node is available to host it. */
     @Test
-    void briefOutageDoesNotShrinkAShard() {
-        ClusterModel cluster = divided(4, 1);
+    void drainWaitsForADownNodeInsteadOfReducingTheReplicaCount() {
+        ClusterModel cluster = sharded(4, 1);
         PeerId leaving = cluster.member(cluster.voters(2).get(2));
         PeerId silent = cluster.voters.stream()
                 .filter(node -> !nodes(cluster.voters(2)).contains(node.getEndpoint()))
                 .findFirst()
                 .orElseThrow();
         cluster.map = cluster.map.leaving(List.of(leaving.toString()));
-        cluster.silent.add(silent);
+        cluster.down.add(silent);
         assertEquals(List.of(), settle(cluster));
-        cluster.silent.clear();
+        cluster.down.clear();
         List<Step> unused = settle(cluster);
         assertTrue(nodes(cluster.voters(2)).contains(silent.getEndpoint()));
         assertFalse(cluster.voters.contains(leaving));
@@ -404,24 +404,24 @@ class ShardPlannerTest {
 
     /** Once out of the group, it would never learn that it must create the child replica. */
     @Test
-    void parentReplicaStaysUntilItsChildExists() {
-        ClusterModel cluster = divided(4, 1);
+    void drainRemovesTheChildShardsReplicaBeforeTheParents() {
+        ClusterModel cluster = sharded(4, 1);
         PeerId silent = cluster.voters(2).get(2);
         cluster.map = cluster.map.withMinShards(2);
         while (cluster.map.shards().size() < 2) {
-            cluster.pass();
-            cluster.take(planner.next(cluster.state()));
+            cluster.tick();
+            cluster.apply(planner.next(cluster.state()));
         }
         int made = cluster.map.shards().get(1).number();
-        cluster.silent.add(cluster.member(silent));
+        cluster.down.add(cluster.member(silent));
         cluster.map = cluster.map.leaving(List.of(cluster.member(silent).toString()));
         List<Step> steps = settle(cluster);
-        List<Integer> givenUp = steps.stream()
+        List<Integer> removedFrom = steps.stream()
                 .filter(step -> step instanceof ShardStep.ReplicaRequest ask
                         && ask.what().equals(ReplicaProtocol.REMOVE)
                         && ask.replica().equals(silent))
                 .map(step -> ((ShardStep.ReplicaRequest) step).shard())
                 .toList();
-        assertEquals(List.of(made, 2), givenUp);
+        assertEquals(List.of(made, 2), removedFrom);
     }
 }

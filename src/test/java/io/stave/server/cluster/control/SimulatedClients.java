@@ -85,8 +85,8 @@ final class SimulatedClients {
         }
         if (isOverdue(Math.max(fault, seen.withoutMajority))) {
             if (!seen.isExcused || isOverdue(seen.withOneOfTwo)) {
-                throw new Violation(
-                        "group " + group + " acknowledges nothing, though most voters with data live: " + last.members);
+                throw new Violation("group " + group
+                        + " acknowledges no writes although most voters with data are alive: " + last.members);
             }
             hasWaitedForOneOfTwo = true;
         }
@@ -106,7 +106,7 @@ final class SimulatedClients {
             if (node.hasData(group, voter)) {
                 withData++;
                 living += node.isReachable() ? 1 : 0;
-            } else if (node.replica(group) == null && node.mayMake(group)) {
+            } else if (node.replica(group) == null && node.mayCreate(group)) {
                 withData++; // It has the data in the parent shard.
             }
         }

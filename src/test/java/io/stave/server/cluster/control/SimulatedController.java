@@ -32,16 +32,16 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedController implements ClusterOperations {
 
     private static final int STEP_MILLIS = 30_000;
-    private static final int POLLS_BETWEEN_CALLS = 10;
+    private static final int TICKS_BETWEEN_NOTIFICATIONS = 10;
     private static final int WRITE_MILLIS = 10_000;
-    private static final int ANSWER_MILLIS = 3_000;
+    private static final int RESPONSE_TIMEOUT_MILLIS = 3_000;
 
     private final SimulatedNode node;
     private final Simulation simulation;
     private final Planners planners = new Planners();
-    private final JoinRequests applicants;
-    private CompletableFuture<?> underWay = CompletableFuture.completedFuture(null);
-    private int looks;
+    private final JoinRequests joinRequests;
+    private CompletableFuture<?> inFlight = CompletableFuture.completedFuture(null);
+    private int ticks;
 
     SimulatedController(SimulatedNode node) {
         this.node = node;
@@ -57,11 +57,11 @@ final class SimulatedController implements ClusterOperations {
                 node.after(millis, task);
             }
         };
-        this.applicants = new JoinRequests(
+        this.joinRequests = new JoinRequests(
                 member -> node.call(member.getEndpoint(), () -> isUpToDate(member))
                         .handle((yes, failure) -> yes != null && yes),
                 timer,
-                this::goOn);
+                this::proceed);
     }
 
     private SimulatedReplica home() {
@@ -72,38 +72,38 @@ final class SimulatedController implements ClusterOperations {
         return home().applied.records.map();
     }
 
-    void look() {
+    void poll() {
         if (!home().leads) {
             planners.reset();
-            applicants.reset();
-        } else if (underWay.isDone()) {
-            if (node.epochs.number() > 0 && looks++ % POLLS_BETWEEN_CALLS == 0) {
-                node.callLost();
+            joinRequests.reset();
+        } else if (inFlight.isDone()) {
+            if (node.epochs.number() > 0 && ticks++ % TICKS_BETWEEN_NOTIFICATIONS == 0) {
+                node.notifyLostNodes();
             }
             planners.tick(map(), view(), node.epochs);
             next(planners::next);
         }
     }
 
-    private void goOn() {
-        if (underWay.isDone() && home().leads) {
+    private void proceed() {
+        if (inFlight.isDone() && home().leads) {
             next(planners::nextMembershipStep);
         }
     }
 
     private void next(Planner planner) {
         ClusterState state = state();
-        applicants.probe(state.members(), state.voters());
+        joinRequests.probe(state.members(), state.voters());
         Step step = planner.next(state);
         if (!planners.errors().isEmpty()) {
-            throw new Simulation.Violation("a planner has failed: " + planners.errors());
+            throw new Simulation.Violation("a planner failed: " + planners.errors());
         }
         if (planners.votersSettled()) {
-            applicants.completeJoined(state);
+            joinRequests.completeJoined(state);
         }
         if (step != null) {
-            var unused = take(now -> step).thenRun(this::goOn).exceptionally(failure -> {
-                simulation.tell(node, "failed: " + failure.getMessage());
+            var unused = submit(now -> step).thenRun(this::proceed).exceptionally(failure -> {
+                simulation.log(node, "failed: " + failure.getMessage());
                 return null;
             });
         }
@@ -120,8 +120,8 @@ final class SimulatedController implements ClusterOperations {
                 view(),
                 node.peers.reports(),
                 node.peers.silent(),
-                applicants.ready(),
-                applicants.pending(),
+                joinRequests.ready(),
+                joinRequests.pending(),
                 regions(),
                 node.epochs,
                 home().applied.records.forms(),
@@ -152,17 +152,17 @@ final class SimulatedController implements ClusterOperations {
         }
     }
 
-    private CompletableFuture<Boolean> take(Planner wish) {
+    private CompletableFuture<Boolean> submit(Planner operation) {
         CompletableFuture<Boolean> next = new CompletableFuture<>();
-        var unused = underWay.whenComplete((done, failure) -> node.after(1, () -> begin(wish, next)));
-        node.after(STEP_MILLIS, () -> node.fail(next, "it has taken too long"));
-        underWay = next;
+        var unused = inFlight.whenComplete((done, failure) -> node.after(1, () -> begin(operation, next)));
+        node.after(STEP_MILLIS, () -> node.fail(next, "the step timed out"));
+        inFlight = next;
         return next;
     }
 
-    private void begin(Planner wish, CompletableFuture<Boolean> next) {
+    private void begin(Planner operation, CompletableFuture<Boolean> next) {
         try {
-            Step step = wish.next(state());
+            Step step = operation.next(state());
             if (step == null) {
                 boolean isFirst = next.complete(false);
                 return;
@@ -196,7 +196,7 @@ final class SimulatedController implements ClusterOperations {
                 .max((one, other) -> Long.compare(one.term, other.term))
                 .orElse(null);
         if (simulation.now() > until) {
-            node.fail(done, "nobody leads group " + group);
+            node.fail(done, "no leader for group " + group);
         } else if (leader == null) {
             node.after(300, () -> tryToExecute(group, transaction, until, done));
         } else {
@@ -236,11 +236,10 @@ final class SimulatedController implements ClusterOperations {
                 done(() -> {
                     LeadAlone alone = LeadAlone.decode(request);
                     SimulatedReplica left = other.replica(alone.group());
-                    simulation.checks.goesOnAlone(left);
+                    simulation.checks.recoveredAlone(left);
                     left.leadAlone(NodeFile.peers(alone.learners()));
                 });
-            default ->
-                throw new Simulation.Violation("the simulation does not know what a node does to '" + what + "'");
+            default -> throw new Simulation.Violation("the simulation does not implement the request '" + what + "'");
         });
     }
 
@@ -308,7 +307,7 @@ final class SimulatedController implements ClusterOperations {
             }
         }
         return leader == null || isForwarded
-                ? node.failed("no node leads the cluster now")
+                ? node.failed("the cluster has no leader")
                 : node.call(leader.getEndpoint(), () -> simulation
                         .nodes
                         .get(leader.getEndpoint())
@@ -342,30 +341,30 @@ final class SimulatedController implements ClusterOperations {
                 .findFirst()
                 .orElse(null);
         CompletableFuture<Boolean> in = all().contains(name)
-                ? before == null ? admit(joining, name) : makeWay(before)
+                ? before == null ? admit(joining, name) : removePredecessor(before)
                 : node.call(name.getEndpoint(), () -> CompletableFuture.completedFuture(joining.name.equals(name)))
                         .thenCompose(isThere -> !isThere
-                                ? node.failed("another node is at its address")
-                                : before == null ? admit(joining, name) : makeWay(before));
+                                ? node.failed("another node uses this address")
+                                : before == null ? admit(joining, name) : removePredecessor(before));
         CompletableFuture<Boolean> answer = in.thenApply(done -> done);
-        node.after(ANSWER_MILLIS, () -> answer.complete(false));
+        node.after(RESPONSE_TIMEOUT_MILLIS, () -> answer.complete(false));
         return answer;
     }
 
-    private CompletableFuture<Boolean> makeWay(PeerId before) {
+    private CompletableFuture<Boolean> removePredecessor(PeerId before) {
         OperatorRequests.requireRemovable(state(), before);
-        return remove(before, " has come back without its data").thenApply(removed -> false);
+        return remove(before, " returned without its data").thenApply(removed -> false);
     }
 
     private CompletableFuture<Boolean> admit(SimulatedNode joining, PeerId name) {
         PeerId replaced = joining.replaced;
         return replaced != null && all().contains(replaced) && map().isSharded()
-                ? applicants
+                ? joinRequests
                         .admit(name, new Joining(joining.region, null, joining.forms))
                         .thenCompose(in -> in
                                 ? leave(replaced).thenApply(begun -> true)
                                 : CompletableFuture.completedFuture(false))
-                : applicants.admit(name, new Joining(joining.region, replaced, joining.forms));
+                : joinRequests.admit(name, new Joining(joining.region, replaced, joining.forms));
     }
 
     /** Whether a node is a member, according to a leader that has applied all committed entries. */
@@ -374,7 +373,7 @@ final class SimulatedController implements ClusterOperations {
                 .append(new ServiceTransaction(List.of(), List.of(), false, null))
                 .thenApply(done -> {
                     if (done == null) {
-                        throw new ServiceException(ServiceException.Reason.UNAVAILABLE, "it does not lead");
+                        throw new ServiceException(ServiceException.Reason.UNAVAILABLE, "not the leader");
                     }
                     return leader.all().contains(name);
                 }));
@@ -388,7 +387,7 @@ final class SimulatedController implements ClusterOperations {
                     .findFirst()
                     .orElse(null);
             if (name == null) {
-                return node.failed("there is no such node");
+                return node.failed("no such node");
             }
             OperatorRequests.requireRemovable(leader.state(), name);
             return leader.map().isSharded()
@@ -406,7 +405,7 @@ final class SimulatedController implements ClusterOperations {
         node.after(1_500, () -> {
             PeerId next = home().leader;
             if (home().leads || next == null) {
-                node.fail(done, "no other node leads yet");
+                node.fail(done, "no other node has become leader yet");
             } else {
                 var unused = node.call(next.getEndpoint(), () -> simulation
                                 .nodes
@@ -426,28 +425,29 @@ final class SimulatedController implements ClusterOperations {
     }
 
     private CompletableFuture<Boolean> remove(PeerId member, String why) {
-        applicants.cancel(member);
-        return take(state -> OperatorRequests.remove(state, member, why));
+        joinRequests.cancel(member);
+        return submit(state -> OperatorRequests.remove(state, member, why));
     }
 
     private CompletableFuture<?> leave(PeerId leaving) {
-        return note(map -> map.leaving(OperatorRequests.addDraining(
+        return updateMap(map -> map.leaving(OperatorRequests.addDraining(
                 map.leaving(), leaving, home().members().voters())));
     }
 
     /** Sets the minimum number of shards. */
-    CompletableFuture<?> divide(int count) {
-        return atLeader(false, leader -> leader.note(map -> map.withMinShards(count)));
+    CompletableFuture<?> split(int count) {
+        return atLeader(false, leader -> leader.updateMap(map -> map.withMinShards(count)));
     }
 
-    private CompletableFuture<?> note(UnaryOperator<ShardMap> wish) {
-        ShardMap wanted = wish.apply(map());
+    private CompletableFuture<?> updateMap(UnaryOperator<ShardMap> operation) {
+        ShardMap wanted = operation.apply(map());
         ShardStep.SaveMap save = new ShardStep.SaveMap(wanted, "");
         return wanted.equals(map())
                 ? CompletableFuture.completedFuture(null)
                 : save.execute(new WatchedCluster(node, save))
-                        .thenCompose(outcome ->
-                                outcome.result().done() ? CompletableFuture.completedFuture(null) : note(wish));
+                        .thenCompose(outcome -> outcome.result().done()
+                                ? CompletableFuture.completedFuture(null)
+                                : updateMap(operation));
     }
 
     CompletableFuture<Boolean> makePrimary(String region) {
@@ -455,6 +455,6 @@ final class SimulatedController implements ClusterOperations {
                 false,
                 leader -> OperatorRequests.makePrimary(leader.state(), region) == null
                         ? CompletableFuture.completedFuture(true)
-                        : leader.take(state -> OperatorRequests.makePrimary(state, region)));
+                        : leader.submit(state -> OperatorRequests.makePrimary(state, region)));
     }
 }

@@ -160,7 +160,7 @@ final class SimulatedEntry {
 
         @Override
         public Write noteWrite(NamespacedKey key, long when) {
-            throw new UnsupportedOperationException("no step does so");
+            throw new UnsupportedOperationException("not used by any step");
         }
     }
 

@@ -63,7 +63,7 @@ final class SimulatedNode {
     final TreeMap<Integer, SimulatedReplica> shards = new TreeMap<>();
 
     /** The shards that this node has ever hosted. */
-    private final Set<Integer> unforgotten = new HashSet<>();
+    private final Set<Integer> everHosted = new HashSet<>();
 
     // Volatile state.
     private boolean isUp;
@@ -89,7 +89,7 @@ final class SimulatedNode {
         simulation.nodes.put(endpoint, this);
     }
 
-    void beFounded(SimulatedEntry entry) {
+    void bootstrap(SimulatedEntry entry) {
         state = State.MEMBER;
         known = entry.members.all();
         home = new SimulatedReplica(this, GroupContext.HOME, name, entry);
@@ -105,7 +105,7 @@ final class SimulatedNode {
         replaced = leaving;
         epochs = Epochs.NONE;
         shards.clear();
-        unforgotten.clear();
+        everHosted.clear();
         home = new SimulatedReplica(this, GroupContext.HOME, name, null);
         start();
     }
@@ -124,7 +124,7 @@ final class SimulatedNode {
         controller = new SimulatedController(this);
         home.start();
         shards.values().forEach(SimulatedReplica::start);
-        after(simulation.random(1_000, 1, number), this::look);
+        after(simulation.random(1_000, 1, number), this::poll);
         after(simulation.random(SimulatedReplica.TICK_MILLIS, 2, number), this::tick);
     }
 
@@ -212,11 +212,11 @@ final class SimulatedNode {
     /** Calls another node. Both request and response may be delayed, duplicated or lost. */
     <T> CompletableFuture<T> call(Endpoint to, Supplier<CompletableFuture<T>> service) {
         CompletableFuture<T> answer = new CompletableFuture<>();
-        after(REQUEST_TIMEOUT_MILLIS, () -> fail(answer, to + " does not answer"));
+        after(REQUEST_TIMEOUT_MILLIS, () -> fail(answer, to + " did not respond"));
         SimulatedNode other = simulation.nodes.get(to);
         long sent = simulation.now();
         int of = life;
-        int copies = !simulation.isCalm && simulation.random(50, 3, number) == 0 ? 2 : 1;
+        int copies = !simulation.faultsEnded && simulation.random(50, 3, number) == 0 ? 2 : 1;
         for (int copy = 0; copy < copies; copy++) {
             int way = simulation.delay(endpoint, to, copy);
             if (way >= 0) {
@@ -286,17 +286,17 @@ final class SimulatedNode {
         }
     }
 
-    private void look() {
-        after(1_000, this::look);
+    private void poll() {
+        after(1_000, this::poll);
         if (state.isOut()) {
             return;
         }
         peers.ask();
-        lookForMembership();
-        makeOffspring(home);
-        List.copyOf(shards.values()).forEach(this::makeOffspring);
+        checkMembership();
+        createChildReplicas(home);
+        List.copyOf(shards.values()).forEach(this::createChildReplicas);
         if (!state.isOut()) {
-            controller.look();
+            controller.poll();
         }
     }
 
@@ -317,7 +317,7 @@ final class SimulatedNode {
                     && !other.epochs.allLost().contains(name.toString())) {
                 begin(other.epochs, other.members);
             } else {
-                simulation.tell(this, "is left behind");
+                simulation.log(this, "is fenced by a newer epoch");
                 state = State.LEFT_BEHIND;
             }
         }
@@ -325,12 +325,12 @@ final class SimulatedNode {
     }
 
     /** Notifies lost nodes, and any that have since joined them, that the cluster has recovered without them. */
-    void callLost() {
+    void notifyLostNodes() {
         for (PeerId lost : NodeFile.peers(epochs.allLost())) {
             if (isElsewhere(lost)) {
-                var unused = introduceTo(lost)
-                        .thenAccept(said ->
-                                said.members.stream().filter(this::isElsewhere).forEach(this::introduceTo));
+                var unused = introduceTo(lost).thenAccept(reported -> reported.members.stream()
+                        .filter(this::isElsewhere)
+                        .forEach(this::introduceTo));
             }
         }
     }
@@ -347,8 +347,8 @@ final class SimulatedNode {
                     boolean isIgnored = other.meets(own);
                     return CompletableFuture.completedFuture(other.introduce());
                 })
-                .whenComplete((said, failure) -> {
-                    boolean isIgnored = said == null || meets(said);
+                .whenComplete((reported, failure) -> {
+                    boolean isIgnored = reported == null || meets(reported);
                 });
     }
 
@@ -370,7 +370,7 @@ final class SimulatedNode {
         shards.values().forEach(replica -> replica.follow(term));
     }
 
-    private void lookForMembership() {
+    private void checkMembership() {
         boolean isAlone = !home.isLed();
         secondsAlone = isAlone ? secondsAlone + 1 : 0;
         if (isAsking) {
@@ -381,7 +381,7 @@ final class SimulatedNode {
         } else if (state == State.JOINING) {
             ask(other -> other.controller.join(this), isIn -> {
                 if (isIn) {
-                    simulation.tell(this, "is a member now");
+                    simulation.log(this, "becomes a member");
                     state = State.MEMBER;
                 }
             });
@@ -390,7 +390,7 @@ final class SimulatedNode {
             PeerId self = name;
             ask(other -> other.controller.isMember(self), isIn -> {
                 if (!isIn) {
-                    simulation.tell(this, "was removed");
+                    simulation.log(this, "was removed");
                     state = State.REMOVED;
                 }
             });
@@ -406,7 +406,7 @@ final class SimulatedNode {
         CompletableFuture<Boolean> ask(SimulatedNode other);
     }
 
-    private void ask(PeerRequest question, Consumer<Boolean> then) {
+    private void ask(PeerRequest request, Consumer<Boolean> then) {
         List<PeerId> others = new ArrayList<>(known);
         others.addAll(home.members().all());
         others.removeIf(other -> other.getEndpoint().equals(endpoint));
@@ -415,7 +415,7 @@ final class SimulatedNode {
         }
         isAsking = true;
         Endpoint next = others.get(simulation.random(others.size(), 4, number)).getEndpoint();
-        var unused = call(next, () -> question.ask(simulation.nodes.get(next))).whenComplete((answer, failure) -> {
+        var unused = call(next, () -> request.ask(simulation.nodes.get(next))).whenComplete((answer, failure) -> {
             isAsking = false;
             if (answer != null) {
                 then.accept(answer);
@@ -424,19 +424,19 @@ final class SimulatedNode {
     }
 
     /** Creates the replicas of a local parent's child shards. */
-    private void makeOffspring(SimulatedReplica parent) {
+    private void createChildReplicas(SimulatedReplica parent) {
         if (parent.applied == null || parent.stopped) {
             return;
         }
         for (ChildShard made : parent.applied.records.offspring()) {
-            SimulatedEntry first = simulation.founded(made);
-            if (first.members.all().contains(parent.name) && !unforgotten.contains(made.group())) {
+            SimulatedEntry first = simulation.firstEntryOf(made);
+            if (first.members.all().contains(parent.name) && !everHosted.contains(made.group())) {
                 boolean isLate = simulation.now() - made.time() > LATE_MILLIS;
                 boolean isLed = simulation.leader(made.group()) != null;
                 SimulatedReplica replica =
                         new SimulatedReplica(this, made.group(), parent.name, isLate && isLed ? null : first);
                 replica.term = epochs.number() << EPOCH_BITS;
-                unforgotten.add(made.group());
+                everHosted.add(made.group());
                 shards.put(made.group(), replica);
                 simulation.checks.made(replica, made);
             }
@@ -444,16 +444,16 @@ final class SimulatedNode {
     }
 
     /** Whether a replica may still be created here from the local data of its parent. */
-    boolean mayMake(int shard) {
-        return !unforgotten.contains(shard);
+    boolean mayCreate(int shard) {
+        return !everHosted.contains(shard);
     }
 
     /** Creates an empty replica, unless a working one exists. */
     void host(int shard, PeerId itsName) {
         SimulatedReplica there = shards.get(shard);
         if (there == null || there.stopped) {
-            simulation.checks.around("a replica on " + this + " begins anew", () -> {
-                unforgotten.add(shard);
+            simulation.checks.around("a replica on " + this + " is recreated empty", () -> {
+                everHosted.add(shard);
                 SimulatedReplica empty = new SimulatedReplica(this, shard, itsName, null);
                 empty.term = epochs.number() << EPOCH_BITS;
                 shards.put(shard, empty);

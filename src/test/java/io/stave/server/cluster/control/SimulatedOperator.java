@@ -101,17 +101,17 @@ final class SimulatedOperator {
             return false;
         }
         waits.put(command, simulation.now() + millis);
-        simulation.tell("operator", command);
+        simulation.log("operator", command);
         return true;
     }
 
     /** Issues a command, rotating through the nodes. */
-    private void give(String command, Function<SimulatedController, CompletableFuture<?>> wish) {
-        List<SimulatedNode> asked = nodes().stream()
+    private void issue(String command, Function<SimulatedController, CompletableFuture<?>> request) {
+        List<SimulatedNode> candidates = nodes().stream()
                 .filter(node -> node.isReachable() && node.home.applied != null)
                 .toList();
-        if (!asked.isEmpty() && mayRepeat(command, REPEAT_MILLIS)) {
-            var unused = wish.apply(asked.get(commands++ % asked.size()).controller);
+        if (!candidates.isEmpty() && mayRepeat(command, REPEAT_MILLIS)) {
+            var unused = request.apply(candidates.get(commands++ % candidates.size()).controller);
         }
     }
 
@@ -140,21 +140,21 @@ final class SimulatedOperator {
     }
 
     private void start(SimulatedNode node, @Nullable SimulatedNode replaced) {
-        simulation.tell("operator", "has " + node + " join");
+        simulation.log("operator", "has " + node + " join");
         node.join(status().members.all(), replaced == null ? null : member(replaced));
     }
 
     boolean remove(SimulatedNode node) {
         PeerId member = member(node);
         if (member != null && !map().leaving().contains(member.toString())) {
-            give("remove " + node, controller -> controller.remove(node.endpoint));
+            issue("remove " + node, controller -> controller.remove(node.endpoint));
         }
         return member == null;
     }
 
-    boolean divide(int shards) {
+    boolean split(int shards) {
         if (map().wanted() < shards) {
-            give("shards", controller -> controller.divide(shards).thenRun(() -> simulation.checks.promised(shards)));
+            issue("shards", controller -> controller.split(shards).thenRun(() -> simulation.checks.promised(shards)));
         }
         return map().wanted() >= shards && map().shards().size() >= shards;
     }
@@ -162,7 +162,9 @@ final class SimulatedOperator {
     boolean makePrimary(String region) {
         boolean isDone = status().records.regions().primary().equals(region);
         if (!isDone) {
-            give("primary", asked -> asked.makePrimary(region).thenRun(() -> simulation.checks.promised(region)));
+            issue(
+                    "primary",
+                    controller -> controller.makePrimary(region).thenRun(() -> simulation.checks.promised(region)));
         }
         return isDone;
     }
@@ -204,7 +206,7 @@ final class SimulatedOperator {
     private void restart(SimulatedNode node) {
         simulation.interrupter.accept(new Moment(node, "is restarted", false));
         if (node.isReachable()) {
-            simulation.tell("operator", "restarts " + node);
+            simulation.log("operator", "restarts " + node);
             new SimulatedShutdown(node, () -> startAgain(node)).begin();
         }
     }
@@ -229,14 +231,14 @@ final class SimulatedOperator {
     }
 
     /** Records that a node will not return. */
-    void giveUp(SimulatedNode node) {
-        simulation.tell("operator", "gives up " + node);
+    void abandon(SimulatedNode node) {
+        simulation.log("operator", "abandons " + node);
         dead.add(node);
         unwanted.add(node);
     }
 
     /** Handles dead nodes, and returns whether all of them have left the cluster. */
-    boolean tidy() {
+    boolean removeDeadNodes() {
         if (dead.isEmpty()) {
             return true;
         }
@@ -285,12 +287,12 @@ final class SimulatedOperator {
         List<SimulatedNode> left = nodes().stream()
                 .filter(node -> !dead.contains(node) && !node.state.isOut())
                 .toList();
-        SimulatedNode asked = left.stream()
+        SimulatedNode coordinator = left.stream()
                 .filter(node -> node.isReachable() && node.home.applied != null)
                 .max(Comparator.comparingLong(node -> node.home.last.index))
                 .orElse(null);
-        if (asked != null && mayRepeat("recover", RECOVER_MILLIS)) {
-            var unused = new SimulatedRecovery(asked)
+        if (coordinator != null && mayRepeat("recover", RECOVER_MILLIS)) {
+            var unused = new SimulatedRecovery(coordinator)
                     .recover(left.stream().map(node -> node.name).toList())
                     .thenRun(() -> {
                         hasRecovered = true;

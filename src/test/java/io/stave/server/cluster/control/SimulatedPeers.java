@@ -29,10 +29,10 @@ final class SimulatedPeers {
 
     /** The known state of another member. */
     private static final class Peer {
-        private long heard;
-        private boolean hasAnswered;
+        private long lastResponse;
+        private boolean hasResponded;
         private boolean isAsked;
-        private @Nullable NodeReport said;
+        private @Nullable NodeReport reported;
     }
 
     private final SimulatedNode node;
@@ -54,7 +54,7 @@ final class SimulatedPeers {
             if (!peer.equals(node.name)) {
                 ask(peer, peers.computeIfAbsent(peer, unused -> {
                     Peer begun = new Peer();
-                    begun.heard = node.simulation.now();
+                    begun.lastResponse = node.simulation.now();
                     return begun;
                 }));
             }
@@ -66,12 +66,12 @@ final class SimulatedPeers {
             return;
         }
         known.isAsked = true;
-        var unused = node.introduceTo(peer).whenComplete((said, failure) -> {
+        var unused = node.introduceTo(peer).whenComplete((reported, failure) -> {
             known.isAsked = false;
-            if (said != null && said.epochs().number() == node.epochs.number()) {
-                known.heard = node.simulation.now();
-                known.hasAnswered = true;
-                known.said = said.report();
+            if (reported != null && reported.epochs().number() == node.epochs.number()) {
+                known.lastResponse = node.simulation.now();
+                known.hasResponded = true;
+                known.reported = reported.report();
             }
         });
     }
@@ -81,8 +81,8 @@ final class SimulatedPeers {
         Map<Endpoint, List<ShardState>> replicas = new LinkedHashMap<>();
         replicas.put(node.endpoint, states());
         peers.forEach((peer, known) -> {
-            if (known.hasAnswered && answers(known)) {
-                replicas.put(peer.getEndpoint(), known.said.replicas());
+            if (known.hasResponded && isResponding(known)) {
+                replicas.put(peer.getEndpoint(), known.reported.replicas());
             }
         });
         return replicas;
@@ -92,8 +92,8 @@ final class SimulatedPeers {
         Map<PeerId, NodeReport> reports = new LinkedHashMap<>();
         reports.put(node.name, ownReport());
         peers.forEach((peer, known) -> {
-            if (known.said != null) {
-                reports.put(peer, known.said);
+            if (known.reported != null) {
+                reports.put(peer, known.reported);
             }
         });
         return reports;
@@ -102,15 +102,15 @@ final class SimulatedPeers {
     Set<PeerId> silent() {
         Set<PeerId> silent = new HashSet<>();
         peers.forEach((peer, known) -> {
-            if (!answers(known)) {
+            if (!isResponding(known)) {
                 silent.add(peer);
             }
         });
         return silent;
     }
 
-    private boolean answers(Peer known) {
-        return node.simulation.now() - known.heard < SILENT_MILLIS;
+    private boolean isResponding(Peer known) {
+        return node.simulation.now() - known.lastResponse < SILENT_MILLIS;
     }
 
     private List<ShardState> states() {

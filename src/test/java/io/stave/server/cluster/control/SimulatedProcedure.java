@@ -99,7 +99,7 @@ enum SimulatedProcedure {
         @Override
         BooleanSupplier begin(SimulatedOperator operator) {
             int shards = operator.map().shards().size() + 1;
-            return () -> operator.divide(shards);
+            return () -> operator.split(shards);
         }
     },
     /** A shard replica is damaged and the controller replaces it. */
@@ -149,11 +149,11 @@ enum SimulatedProcedure {
 
     /** Whether the initial cluster is ready. Polled once per second. */
     boolean prepare(SimulatedOperator operator, int shards) {
-        return (far == 0 || operator.makePrimary(NEAR)) && (shards == 1 || operator.divide(shards));
+        return (far == 0 || operator.makePrimary(NEAR)) && (shards == 1 || operator.split(shards));
     }
 
     /** Whether the procedure is run with this number of shards. */
-    boolean isPlayed(int shards) {
+    boolean isRunWith(int shards) {
         return switch (this) {
             case REPAIR -> shards > 1; // The home group repairs itself without the controller.
             case PRIMARY -> shards > 1; // The costliest; the home group takes the same steps as with one shard.

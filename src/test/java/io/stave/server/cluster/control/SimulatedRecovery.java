@@ -38,7 +38,7 @@ final class SimulatedRecovery {
     CompletableFuture<Boolean> recover(List<PeerId> left) {
         boolean isLed = node.home.isLed();
         if (node.home.applied == null || node.state.isOut() || isLed && !hasLostShard()) {
-            return node.failed("it needs no recovery");
+            return node.failed("no recovery is needed");
         }
         List<PeerId> all = node.controller.all();
         return ask(all, other -> CompletableFuture.completedFuture(other.introduce()))
@@ -47,14 +47,14 @@ final class SimulatedRecovery {
                     List<PeerId> lost =
                             all.stream().filter(one -> !found.containsKey(one)).toList();
                     List<PeerId> voters = node.home.members().voters();
-                    boolean areMost =
+                    boolean hasMajority =
                             2 * voters.stream().filter(found::containsKey).count() > voters.size();
                     boolean isBegun =
                             found.values().stream().anyMatch(one -> one.epochs().number() != node.epochs.number());
-                    boolean isRefused = isLed ? !areMost : areMost && !isBegun;
+                    boolean isRefused = isLed ? !hasMajority : hasMajority && !isBegun;
                     return isRefused || left.stream().anyMatch(lost::contains)
-                            ? node.failed("most answer, or fail just now")
-                            : goOn(found, lost, isLed);
+                            ? node.failed("a majority is reachable, or a surviving node just failed")
+                            : proceed(found, lost, isLed);
                 });
     }
 
@@ -67,12 +67,12 @@ final class SimulatedRecovery {
     }
 
     private <T> CompletableFuture<Map<PeerId, T>> ask(
-            Iterable<PeerId> nodes, Function<SimulatedNode, CompletableFuture<T>> question) {
+            Iterable<PeerId> nodes, Function<SimulatedNode, CompletableFuture<T>> request) {
         Map<PeerId, T> answers = new LinkedHashMap<>();
         List<CompletableFuture<?>> all = new ArrayList<>();
         for (PeerId one : nodes) {
             SimulatedNode other = simulation.nodes.get(one.getEndpoint());
-            all.add(node.call(one.getEndpoint(), () -> question.apply(other)).handle((answer, failure) -> {
+            all.add(node.call(one.getEndpoint(), () -> request.apply(other)).handle((answer, failure) -> {
                 if (failure == null) {
                     answers.put(one, answer);
                 }
@@ -82,18 +82,19 @@ final class SimulatedRecovery {
         return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new)).thenApply(done -> answers);
     }
 
-    private CompletableFuture<Boolean> goOn(Map<PeerId, Introduction> found, List<PeerId> lost, boolean areMost) {
+    private CompletableFuture<Boolean> proceed(
+            Map<PeerId, Introduction> found, List<PeerId> lost, boolean hasMajority) {
         Epochs latest = Epochs.latest(found.values().stream().map(Introduction::epochs));
         Epochs next = latest.with(1 + latest.number(), NodeFile.names(lost));
         List<PeerId> members = List.copyOf(found.keySet());
-        simulation.tell(node, "goes on without " + lost);
+        simulation.log(node, "recovers without " + lost);
         return WatchedCluster.act(node, NEW_EPOCH, true, () -> ask(members, one -> begin(one, next, members)))
                 .thenCompose(begun -> {
                     if (begun.size() < found.size()) {
-                        return node.failed("a node has failed just now");
+                        return node.failed("a node failed during recovery");
                     }
                     simulation.checks.lost(lost);
-                    if (areMost) {
+                    if (hasMajority) {
                         return CompletableFuture.completedFuture(true);
                     }
                     PeerId furthest = begun.entrySet().stream()
@@ -110,7 +111,7 @@ final class SimulatedRecovery {
 
     private CompletableFuture<LogId> begin(SimulatedNode other, Epochs next, List<PeerId> members) {
         if (other.epochs.number() >= next.number()) {
-            return node.failed("it has gone on by now");
+            return node.failed("the node is already in a newer epoch");
         }
         other.begin(next, members);
         SimulatedEntry last = other.home.last;

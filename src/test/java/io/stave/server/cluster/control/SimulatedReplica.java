@@ -68,8 +68,8 @@ final class SimulatedReplica {
     PeerId leader;
 
     private long heard;
-    private long standsAt;
-    private int lacksMillis;
+    private long electionDeadline;
+    private int transferMillisLeft;
     private @Nullable Change change;
     private @Nullable PeerId next;
     private long nextUntil;
@@ -97,7 +97,7 @@ final class SimulatedReplica {
         next = null;
         alone = null;
         writes.clear();
-        lacksMillis = 500 + random(15_000, 1);
+        transferMillisLeft = 500 + random(15_000, 1);
         wait(1);
     }
 
@@ -118,7 +118,7 @@ final class SimulatedReplica {
 
     private void wait(int factor) {
         heard = now();
-        standsAt = now() + SILENT_MILLIS / factor + random(1_500 / factor, 2);
+        electionDeadline = now() + SILENT_MILLIS / factor + random(1_500 / factor, 2);
     }
 
     Members members() {
@@ -133,13 +133,15 @@ final class SimulatedReplica {
     void tick() {
         if (leads) {
             lead();
-        } else if (now() >= standsAt && last != null && members().voters().contains(name)) {
+        } else if (now() >= electionDeadline
+                && last != null
+                && members().voters().contains(name)) {
             leader = null;
-            stand(false);
+            startElection(false);
         }
     }
 
-    private void stand(boolean isTold) {
+    private void startElection(boolean isTransfer) {
         wait(1);
         List<PeerId> voters = members().voters();
         List<SimulatedReplica> supporters = new ArrayList<>();
@@ -148,7 +150,7 @@ final class SimulatedReplica {
             SimulatedReplica other = voter.equals(name) ? this : node.reach(voter, group);
             if (other != null) {
                 highest = Math.max(highest, other.term);
-                if (other == this || other.supports(this, isTold)) {
+                if (other == this || other.supports(this, isTransfer)) {
                     supporters.add(other);
                 }
             }
@@ -168,8 +170,8 @@ final class SimulatedReplica {
     }
 
     /** The target of a leadership transfer skips the pre-vote, so only its log matters. */
-    private boolean supports(SimulatedReplica candidate, boolean isTold) {
-        return last != null && candidate.last.isAsNewAs(last) && (isTold || grantsPreVote(candidate));
+    private boolean supports(SimulatedReplica candidate, boolean isTransfer) {
+        return last != null && candidate.last.isAsNewAs(last) && (isTransfer || grantsPreVote(candidate));
     }
 
     /**
@@ -188,13 +190,13 @@ final class SimulatedReplica {
     void follow(long next) {
         term = Math.max(term, next);
         if (leads) {
-            endLead("it leads no more");
+            stepDown("no longer the leader");
         }
         leader = null;
         wait(1);
     }
 
-    private void endLead(String why) {
+    private void stepDown(String why) {
         leads = false;
         leader = null;
         next = null;
@@ -203,7 +205,7 @@ final class SimulatedReplica {
         if (open != null) {
             node.fail(open.done, why);
         }
-        writes.forEach(write -> node.fail(write.done, "nobody knows whether it was done: " + why));
+        writes.forEach(write -> node.fail(write.done, "outcome unknown: " + why));
         writes.clear();
         wait(1);
     }
@@ -230,7 +232,7 @@ final class SimulatedReplica {
         if (2 * hearing > all.voters().size()) {
             heard = now();
         } else if (now() - heard > SILENT_MILLIS) {
-            endLead("most of those who vote do not answer");
+            stepDown("a majority of voters is unreachable");
             return;
         }
         if (2 * having > all.voters().size()) {
@@ -245,14 +247,14 @@ final class SimulatedReplica {
     /** Accepts entries from a leader and returns whether this replica has caught up. */
     private boolean take(SimulatedReplica from) {
         if (leads) {
-            endLead("another one leads");
+            stepDown("another replica is the leader");
         }
         term = from.term;
         leader = from.name;
         wait(1);
         if (last == null) {
-            lacksMillis -= TICK_MILLIS;
-            if (lacksMillis > 0) {
+            transferMillisLeft -= TICK_MILLIS;
+            if (transferMillisLeft > 0) {
                 return false;
             }
         }
@@ -274,7 +276,7 @@ final class SimulatedReplica {
             node.complete(open.done, null);
         }
         if (!members().voters().contains(name)) {
-            endLead("it was removed");
+            stepDown("the leader was removed");
         }
     }
 
@@ -298,7 +300,7 @@ final class SimulatedReplica {
         } else if (now() - change.heard > SILENT_MILLIS) {
             Change open = change;
             change = null;
-            node.fail(open.done, open.adding + " does not get the data");
+            node.fail(open.done, open.adding + " failed to catch up");
         }
     }
 
@@ -308,7 +310,7 @@ final class SimulatedReplica {
         }
         SimulatedReplica other = node.reach(next, group);
         if (other != null && other.last == last) {
-            other.stand(true);
+            other.startElection(true);
         } else if (now() > nextUntil) {
             next = null;
         }
@@ -362,7 +364,7 @@ final class SimulatedReplica {
 
     CompletableFuture<Void> add(PeerId peer) {
         return members().all().contains(peer)
-                ? node.failed(peer + " is there")
+                ? node.failed(peer + " is already a member")
                 : change(members().with(peer, true), peer);
     }
 
@@ -379,17 +381,17 @@ final class SimulatedReplica {
         Members left = members().without(peer);
         if (TwoVoterChanges.isOne(members().voters(), left.voters())
                 && left.voters().stream().anyMatch(voter -> node.reach(voter, group) == null)) {
-            return node.failed("one of the two that would be left does not answer");
+            return node.failed("one of the two remaining voters is unreachable");
         }
-        return left.voters().isEmpty() ? node.failed("nobody would vote") : change(left, null);
+        return left.voters().isEmpty() ? node.failed("no voter would remain") : change(left, null);
     }
 
     private CompletableFuture<Void> change(Members wanted, @Nullable PeerId adding) {
         if (!leads || next != null) {
-            return node.failed("it does not lead");
+            return node.failed("not the leader");
         }
         if (isChanging()) {
-            return node.failed("there is another change");
+            return node.failed("another configuration change is in progress");
         }
         if (wanted.equals(members())) {
             return CompletableFuture.completedFuture(null);
@@ -405,6 +407,6 @@ final class SimulatedReplica {
     void leadAlone(List<PeerId> learners) {
         follow(term + 1);
         alone = new Members(List.of(name), learners);
-        standsAt = now();
+        electionDeadline = now();
     }
 }

@@ -59,13 +59,13 @@ final class SimulatedShutdown {
         replica.hasResigned = true;
         long deadline = simulation.now() + RESIGN_MILLIS;
         Runnable handOver = () -> handOver(replica, deadline, then);
-        reach("refuses writes to group " + replica.group, true, () -> await(replica::isDrained, deadline, handOver));
+        reach("rejects writes to group " + replica.group, true, () -> await(replica::isDrained, deadline, handOver));
     }
 
     private void handOver(SimulatedReplica replica, long deadline, Runnable then) {
-        String what = "hands over group " + replica.group;
+        String what = "transfers leadership of group " + replica.group;
         reach(what, false, () -> {
-            PeerId next = replica.group == GroupContext.HOME ? furthestThatAnswers() : furthest(replica);
+            PeerId next = replica.group == GroupContext.HOME ? mostUpToDateReachableVoter() : furthest(replica);
             if (next != null && replica.handOver(next)) {
                 reach(what + " to " + next, true, () -> awaitLeader(replica, deadline, then));
             } else {
@@ -80,7 +80,7 @@ final class SimulatedShutdown {
     }
 
     /** The home group chooses by the members' latest reports. */
-    private @Nullable PeerId furthestThatAnswers() {
+    private @Nullable PeerId mostUpToDateReachableVoter() {
         Map<PeerId, NodeReport> reports = node.peers.reports();
         Set<PeerId> silent = node.peers.silent();
         return node.home.members().voters().stream()
@@ -119,7 +119,7 @@ final class SimulatedShutdown {
 
     private void reach(String what, boolean isAfter, Runnable then) {
         Moment moment = new Moment(node, what, isAfter);
-        simulation.tell("shutdown", moment);
+        simulation.log("shutdown", moment);
         simulation.interrupter.accept(moment);
         node.whenRunning(then);
     }

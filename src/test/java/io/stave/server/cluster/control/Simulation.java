@@ -36,7 +36,7 @@ final class Simulation {
         private static final long serialVersionUID = 1;
 
         /** The events leading up to the violation, if they were recorded. */
-        transient List<String> story = List.of();
+        transient List<String> eventLog = List.of();
 
         Violation(String message) {
             super(message);
@@ -66,8 +66,8 @@ final class Simulation {
     final Set<Class<?>> steps = new HashSet<>();
 
     private final EventQueue events = new EventQueue();
-    private final Map<String, SimulatedEntry> founded = new HashMap<>();
-    private final @Nullable List<String> story;
+    private final Map<String, SimulatedEntry> firstEntries = new HashMap<>();
+    private final @Nullable List<String> eventLog;
     private int names = 100;
     private long trace;
 
@@ -75,7 +75,7 @@ final class Simulation {
     long slowUntil;
 
     /** Whether fault injection has ended. */
-    boolean isCalm;
+    boolean faultsEnded;
 
     /** When the most recent step started. */
     long lastStep;
@@ -86,9 +86,9 @@ final class Simulation {
     /** Notified of each {@link Moment}. It may stop any node at that point. */
     Consumer<Moment> interrupter = moment -> {};
 
-    Simulation(long seed, boolean tells) {
+    Simulation(long seed, boolean recordsTrace) {
         this.seed = seed;
-        this.story = tells ? new ArrayList<>() : null;
+        this.eventLog = recordsTrace ? new ArrayList<>() : null;
     }
 
     long now() {
@@ -117,7 +117,7 @@ final class Simulation {
     int delay(Endpoint from, Endpoint to, int purpose) {
         long who = from.hashCode() * 31L + to.hashCode();
         int usual = 1 + random(30, 10 + purpose, who);
-        if (isCalm || from.equals(to)) {
+        if (faultsEnded || from.equals(to)) {
             return usual;
         }
         int luck = random(100, 20 + purpose, who);
@@ -135,12 +135,12 @@ final class Simulation {
     }
 
     /** The first entry of a child shard, which is the same on all its members. */
-    SimulatedEntry founded(ChildShard made) {
-        return founded.computeIfAbsent(made.group() + "/" + made.index(), unused -> {
+    SimulatedEntry firstEntryOf(ChildShard made) {
+        return firstEntries.computeIfAbsent(made.group() + "/" + made.index(), unused -> {
             Configuration members = new Configuration();
             boolean isKnown = members.parse(String.join(",", made.members()));
             if (!isKnown) {
-                throw new Violation("nobody can read who is in shard " + made.group());
+                throw new Violation("cannot parse the members of shard " + made.group());
             }
             Value slots = Value.of(made.slots().encode(), null, made.time(), Value.NEVER, made.index());
             return SimulatedEntry.first(
@@ -151,11 +151,11 @@ final class Simulation {
     }
 
     /** Bootstraps a cluster in which all given nodes are voters. */
-    void found(List<SimulatedNode> first) {
+    void bootstrap(List<SimulatedNode> first) {
         Members members = new Members(first.stream().map(node -> node.name).toList(), List.of());
         SimulatedEntry entry = SimulatedEntry.first(1, members, new HashMap<>());
         for (SimulatedNode node : first) {
-            node.beFounded(entry);
+            node.bootstrap(entry);
         }
     }
 
@@ -197,7 +197,7 @@ final class Simulation {
     void begun(SimulatedNode node, Step step) {
         lastStep = now();
         trace = trace * 31 + now() * 17 + step.getClass().getSimpleName().hashCode() + node.number;
-        tell(node, describe(step));
+        log(node, describe(step));
         watcher.accept(node);
     }
 
@@ -240,15 +240,15 @@ final class Simulation {
         return trace;
     }
 
-    void tell(Object who, Object what) {
-        if (story != null) {
+    void log(Object who, Object what) {
+        if (eventLog != null) {
             String text = String.format("%7.2f s  %s: %s", now() / 1_000.0, who, what);
-            story.add(text.replaceAll("10\\.0\\.0\\.(\\d+):7380", "$1"));
+            eventLog.add(text.replaceAll("10\\.0\\.0\\.(\\d+):7380", "$1"));
         }
     }
 
     /** The event history, if it was recorded. */
-    List<String> story() {
-        return story == null ? List.of() : story;
+    List<String> eventLog() {
+        return eventLog == null ? List.of() : eventLog;
     }
 }

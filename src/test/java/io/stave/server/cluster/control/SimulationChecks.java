@@ -84,14 +84,14 @@ final class SimulationChecks {
     void elected(SimulatedReplica leader) {
         SimulatedEntry last = acknowledged.get(leader.group);
         if (last != null && !isOld(leader) && !leader.last.has(last)) {
-            fail(leader.name + " leads group " + leader.group + " without what was acknowledged");
+            fail(leader.name + " became leader of group " + leader.group + " without all acknowledged entries");
         }
     }
 
     /** Called when a replica adopts its leader's log. */
     void replaces(SimulatedReplica replica, SimulatedReplica leader) {
         if (replica.applied != null && !leader.last.has(replica.applied) && epoch == 0) {
-            fail(replica.name + " of group " + replica.group + " has applied what its leader does not have");
+            fail(replica.name + " of group " + replica.group + " applied an entry that its leader lacks");
         }
     }
 
@@ -107,26 +107,28 @@ final class SimulationChecks {
             return; // Most leader messages carry no new entry.
         }
         if (before != null && !now.has(before)) {
-            fail("group " + group + " has lost what was acknowledged");
+            fail("group " + group + " lost acknowledged entries");
         }
         if (before == null || before.members == now.members) {
             acknowledged.put(group, now);
         } else {
-            around("group " + group + " goes on with " + now.members, () -> acknowledged.put(group, now));
+            around(
+                    "group " + group + " changes its configuration to " + now.members,
+                    () -> acknowledged.put(group, now));
         }
         if (before == null || before.records != now.records) {
-            noteOffspring(group, now);
+            recordChildShards(group, now);
             checkSlots();
         }
         if (group == GroupContext.HOME && before != null) {
             if (before.members != now.members) {
                 checkRemoved(before.members, now);
             }
-            checkWishes(before, now);
+            checkOperatorRequests(before, now);
         }
     }
 
-    private void noteOffspring(int group, SimulatedEntry now) {
+    private void recordChildShards(int group, SimulatedEntry now) {
         now.records.offspring().forEach(made -> parents.putIfAbsent(made.group(), group));
     }
 
@@ -162,12 +164,12 @@ final class SimulationChecks {
                 .toList();
         for (Slots slots : sorted) {
             if (slots.from() != next) {
-                fail("slots belong to nobody or to two in the " + where + ": " + sorted);
+                fail("slots have no owner or two owners in the " + where + ": " + sorted);
             }
             next = slots.to();
         }
         if (next != Slots.COUNT) {
-            fail("the last slots belong to nobody in the " + where + ": " + sorted);
+            fail("the last slots have no owner in the " + where + ": " + sorted);
         }
     }
 
@@ -187,15 +189,15 @@ final class SimulationChecks {
         return epoch == 0 ? primary : null;
     }
 
-    private void checkWishes(SimulatedEntry before, SimulatedEntry now) {
+    private void checkOperatorRequests(SimulatedEntry before, SimulatedEntry now) {
         ShardMap map = now.records.map();
         if (epoch == 0 && map.wanted() < wantedShards) {
-            fail("the cluster has forgotten that it is to have " + wantedShards + " shards");
+            fail("the cluster lost the request for " + wantedShards + " shards");
         }
         List<String> leaving = map.leaving();
         if (leaving.size() > before.records.map().leaving().size()
                 && now.members.voters().stream().allMatch(node -> leaving.contains(node.toString()))) {
-            fail("all nodes that vote are to leave: " + leaving);
+            fail("all voters are marked as leaving: " + leaving);
         }
         if (now.members.all().stream()
                 .noneMatch(node -> now.records.regions().of(node).equals(primary))) {
@@ -204,7 +206,7 @@ final class SimulationChecks {
         for (PeerId member : now.members.all()) {
             SimulatedNode node = simulation.nodes.get(member.getEndpoint());
             if (node.name.equals(member) && node.forms < now.records.forms()) {
-                fail(node + " cannot read forms that the cluster has begun to use");
+                fail(node + " does not support the cluster's feature version");
             }
         }
     }
@@ -227,13 +229,13 @@ final class SimulationChecks {
     }
 
     /** Called when a group is recovered from a single replica. */
-    void goesOnAlone(SimulatedReplica left) {
+    void recoveredAlone(SimulatedReplica left) {
         SimulatedEntry last = acknowledged.get(left.group);
         if (last != null && last.members.voters().equals(List.of(left.name))) {
             return; // A duplicate request.
         }
         if (left.group != GroupContext.HOME && last != null && isAlive(left.group) && !isOneOfTwo(left, last)) {
-            fail("group " + left.group + " goes on with one replica, though most of them are left");
+            fail("group " + left.group + " was recovered from one replica although a majority is alive");
         }
         acknowledged.put(left.group, left.last);
         // Its child shards are recreated if only the lost nodes have them.
@@ -258,8 +260,8 @@ final class SimulationChecks {
     void around(String what, Runnable change) {
         List<Integer> alive =
                 acknowledged.keySet().stream().filter(this::isAlive).toList();
-        List<Integer> toBeMade = parents.keySet().stream()
-                .filter(group -> !acknowledged.containsKey(group) && canBeMade(group))
+        List<Integer> pendingChildren = parents.keySet().stream()
+                .filter(group -> !acknowledged.containsKey(group) && canBeCreated(group))
                 .toList();
         change.run();
         for (int group : alive) {
@@ -267,9 +269,9 @@ final class SimulationChecks {
                 fail("group " + group + " loses its majority: " + what);
             }
         }
-        for (int group : toBeMade) {
-            if (!canBeMade(group)) {
-                fail("group " + group + " cannot be made any more: " + what);
+        for (int group : pendingChildren) {
+            if (!canBeCreated(group)) {
+                fail("group " + group + " can no longer be created: " + what);
             }
         }
     }
@@ -293,17 +295,17 @@ final class SimulationChecks {
         boolean hasAll = false;
         for (PeerId voter : voters) {
             SimulatedReplica there = replica(voter, group);
-            having += there != null && there.last != null || mayBeMade(voter, group) ? 1 : 0;
+            having += there != null && there.last != null || mayBeCreated(voter, group) ? 1 : 0;
             hasAll |= there != null && there.last != null && there.last.has(last);
         }
         return hasAll && 2 * having > voters.size();
     }
 
     /** Whether a replica can still be created from its parent's data, and its node will learn that it must. */
-    private boolean mayBeMade(PeerId voter, int group) {
+    private boolean mayBeCreated(PeerId voter, int group) {
         Integer parent = parents.get(group);
         SimulatedReplica from =
-                parent == null || !simulation.nodes.get(voter.getEndpoint()).mayMake(group)
+                parent == null || !simulation.nodes.get(voter.getEndpoint()).mayCreate(group)
                         ? null
                         : replica(voter, parent);
         return from != null
@@ -324,7 +326,7 @@ final class SimulationChecks {
         boolean all = acknowledged.keySet().stream()
                         .filter(one -> group == 0 || one == group)
                         .allMatch(one -> isAlive(one) && areLeft(one))
-                && parents.keySet().stream().allMatch(one -> acknowledged.containsKey(one) || canBeMade(one));
+                && parents.keySet().stream().allMatch(one -> acknowledged.containsKey(one) || canBeCreated(one));
         gone.clear();
         gone.addAll(before);
         return all;
@@ -351,7 +353,7 @@ final class SimulationChecks {
                         && !nodes.contains(replica.node)));
     }
 
-    private boolean canBeMade(int group) {
+    private boolean canBeCreated(int group) {
         int parent = parents.get(group);
         SimulatedEntry last = acknowledged.get(parent);
         ChildShard made = last.records.offspring().stream()
@@ -361,8 +363,8 @@ final class SimulationChecks {
         if (made == null) {
             return false;
         }
-        List<PeerId> voters = simulation.founded(made).members.voters();
-        return 2 * voters.stream().filter(voter -> mayBeMade(voter, group)).count() > voters.size();
+        List<PeerId> voters = simulation.firstEntryOf(made).members.voters();
+        return 2 * voters.stream().filter(voter -> mayBeCreated(voter, group)).count() > voters.size();
     }
 
     /** Called on a membership change. The remaining voters must be able to make progress. */
@@ -372,26 +374,29 @@ final class SimulationChecks {
         }
         List<PeerId> before = leader.members().voters();
         List<PeerId> after = next.voters();
-        if (answering(leader, before, before) && !answering(leader, after, after)) {
-            fail("group " + leader.group + " of " + before + " has to wait for who was lost, as " + after);
+        if (hasReachableMajority(leader, before, before) && !hasReachableMajority(leader, after, after)) {
+            fail("group " + leader.group + " of " + before + " would depend on a lost voter after changing to "
+                    + after);
         }
         // Two voters depend on each other, but there is no other way from one to three.
-        if (before.size() > 1 && answering(leader, before, before) && !answering(leader, before, after)) {
-            fail("group " + leader.group + " of " + before + " needs who has just come, as " + after);
+        if (before.size() > 1
+                && hasReachableMajority(leader, before, before)
+                && !hasReachableMajority(leader, before, after)) {
+            fail("group " + leader.group + " of " + before + " would depend on a new voter after changing to " + after);
         }
     }
 
     /** Whether the possibly reachable nodes among {@code some} form a majority of the voters. */
-    private boolean answering(SimulatedReplica leader, List<PeerId> some, List<PeerId> voters) {
+    private boolean hasReachableMajority(SimulatedReplica leader, List<PeerId> some, List<PeerId> voters) {
         long count = voters.stream()
-                .filter(voter -> some.contains(voter) && mayAnswer(leader, voter))
+                .filter(voter -> some.contains(voter) && mayRespond(leader, voter))
                 .count();
         return 2 * count > voters.size();
     }
 
-    private boolean mayAnswer(SimulatedReplica leader, PeerId voter) {
+    private boolean mayRespond(SimulatedReplica leader, PeerId voter) {
         SimulatedNode node = simulation.nodes.get(voter.getEndpoint());
-        boolean isNews = simulation.now() - Math.max(node.changed, leader.node.changed) < MAX_STALENESS_MILLIS;
-        return isNews || replica(voter, leader.group) != null && simulation.connects(leader.node, node);
+        boolean changedRecently = simulation.now() - Math.max(node.changed, leader.node.changed) < MAX_STALENESS_MILLIS;
+        return changedRecently || replica(voter, leader.group) != null && simulation.connects(leader.node, node);
     }
 }

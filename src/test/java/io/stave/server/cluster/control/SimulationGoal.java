@@ -25,7 +25,7 @@ final class SimulationGoal {
     static String missing(Simulation simulation, Set<SimulatedNode> unwanted) {
         SimulatedReplica leader = simulation.leader(GroupContext.HOME);
         if (leader == null) {
-            return "nobody leads the cluster";
+            return "the cluster has no leader";
         }
         if (!unwanted.isEmpty()) {
             return unwanted + " have not left";
@@ -38,18 +38,18 @@ final class SimulationGoal {
                     return node + " is not in the cluster: " + node.state + " " + members;
                 }
                 if (members.voters().contains(node.name) != regions.votes(node.region)) {
-                    return node + " votes, or does not, against the wish: " + members;
+                    return node + " has the wrong role for its region: " + members;
                 }
             } else if (members.all().contains(node.name)) {
-                return node + " is out, and a member";
+                return node + " has left but is still listed as a member";
             }
         }
         String primary = simulation.checks.primary();
         if (primary != null && !regions.primary().equals(primary)) {
-            return "the primary region is " + regions.primary() + ", though it was said to be " + primary;
+            return "the primary region is " + regions.primary() + " but the acknowledged one is " + primary;
         }
         if (!regions.changing().isEmpty()) {
-            return regions.changing() + " is being changed";
+            return regions.changing() + " is still changing its role";
         }
         int forms = simulation.nodes.values().stream()
                 .filter(node -> members.all().contains(node.name))
@@ -57,7 +57,7 @@ final class SimulationGoal {
                 .min()
                 .orElseThrow();
         if (leader.applied.records.forms() != forms) {
-            return "nobody uses the newest forms: " + leader.applied.records.forms();
+            return "the feature version was not raised: " + leader.applied.records.forms();
         }
         ShardMap map = leader.applied.records.map();
         return map.isSharded() ? missing(simulation, map, members, regions) : "";
@@ -68,11 +68,11 @@ final class SimulationGoal {
             return ""; // They are waiting for another node, and so are the shards.
         }
         if (map.shards().size() < map.wanted() || !map.leaving().isEmpty()) {
-            return "there are too few shards, or nodes that are to leave: " + map;
+            return "too few shards, or nodes are still leaving: " + map;
         }
         for (Part part : map.parts()) {
             if (part.into() != 0 || part.parent() != 0) {
-                return "a division has not ended: " + part;
+                return "a split has not finished: " + part;
             }
         }
         int voting = Math.min(ShardMap.REPLICAS, nodes.voters().size());
@@ -81,26 +81,26 @@ final class SimulationGoal {
         for (Part part : map.shards()) {
             SimulatedReplica leader = simulation.leader(part.number());
             if (leader == null) {
-                return "nobody leads shard " + part.number();
+                return "no leader for shard " + part.number();
             }
             Members members = leader.members();
             if (members.voters().size() != voting || members.learners().size() != others) {
-                return "shard " + part.number() + " has other replicas than it should: " + members;
+                return "shard " + part.number() + " has the wrong number of replicas: " + members;
             }
             if (!part.members().equals(members.voters()) || !part.learners().equals(members.learners())) {
-                return "the map does not say who has shard " + part.number();
+                return "the shard map lists the wrong replicas for shard " + part.number();
             }
             if (!leader.applied.records.slots().equals(part.slots())) {
-                return "the map and shard " + part.number() + " differ about its slots";
+                return "the map and shard " + part.number() + " disagree about its slots";
             }
             for (PeerId member : members.all()) {
                 SimulatedReplica replica =
                         simulation.nodes.get(member.getEndpoint()).replica(part.number());
                 if (replica == null || !replica.name.equals(member) || replica.last == null || replica.stopped) {
-                    return member + " has no data of shard " + part.number();
+                    return member + " has no data for shard " + part.number();
                 }
                 if (!nodes.all().contains(replica.node.name)) {
-                    return member + " has shard " + part.number() + ", and is not in the cluster";
+                    return member + " has shard " + part.number() + " but is not in the cluster";
                 }
                 used.add(member);
             }
@@ -110,6 +110,6 @@ final class SimulationGoal {
                 .flatMap(node -> node.shards.values().stream().map(replica -> replica.name))
                 .filter(replica -> !used.contains(replica))
                 .collect(Collectors.toList());
-        return left.isEmpty() ? PlacementGoal.missing(simulation, map, nodes) : left + " are replicas of nothing";
+        return left.isEmpty() ? PlacementGoal.missing(simulation, map, nodes) : left + " are orphaned replicas";
     }
 }

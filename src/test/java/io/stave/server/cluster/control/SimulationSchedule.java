@@ -51,9 +51,9 @@ record SimulationSchedule(long seed, List<Event> events) {
         REPLACE,
         DIVIDE,
         MAKE_PRIMARY,
-        GO_ON_WITHOUT_MOST,
+        LOSE_MAJORITY,
         UPGRADE,
-        WRITE_MUCH,
+        HEAVY_WRITES,
         GROW,
         /** For a while, injects events whenever a step starts. */
         STRIKE
@@ -88,7 +88,7 @@ record SimulationSchedule(long seed, List<Event> events) {
         }
         for (int i = 0; i < count; i++) {
             Kind kind = kinds.get(random.nextInt(kinds.size()));
-            if (kind != Kind.GO_ON_WITHOUT_MOST || random.nextInt(3) == 0) {
+            if (kind != Kind.LOSE_MAJORITY || random.nextInt(3) == 0) {
                 events.add(
                         new Event(FIRST_FAULT_MILLIS + random.nextInt(FAULTS_MILLIS), kind, random.nextInt(100), (int)
                                 Math.exp(Math.log(200) + random.nextDouble() * Math.log(300))));
@@ -99,13 +99,13 @@ record SimulationSchedule(long seed, List<Event> events) {
     }
 
     /** Runs the schedule. Fails if the cluster violates an invariant or does not converge. */
-    Simulation run(boolean tells) {
-        Simulation simulation = new Simulation(seed, tells);
+    Simulation run(boolean recordsTrace) {
+        Simulation simulation = new Simulation(seed, recordsTrace);
         try {
             new Run(simulation).run();
             return simulation;
         } catch (Violation e) {
-            e.story = simulation.story();
+            e.eventLog = simulation.eventLog();
             throw e;
         }
     }
@@ -138,7 +138,7 @@ record SimulationSchedule(long seed, List<Event> events) {
 
         private int writes = 3;
         private long strikeUntil;
-        private long wished;
+        private long requestPendingUntil;
 
         Run(Simulation simulation) {
             this.simulation = simulation;
@@ -153,7 +153,7 @@ record SimulationSchedule(long seed, List<Event> events) {
                 SimulatedNode node = newNode(hasRegions, hasZones);
                 node.forms = i < old ? FeatureVersions.FIRST : FeatureVersions.LATEST;
             }
-            simulation.found(nodes);
+            simulation.bootstrap(nodes);
             simulation.after(500, this::write);
             simulation.watcher = this::strike;
             events.forEach(event -> simulation.after(event.time, () -> happen(event)));
@@ -168,8 +168,8 @@ record SimulationSchedule(long seed, List<Event> events) {
                     return;
                 }
             }
-            throw new Violation(
-                    "it does not come to rest: " + (left.isEmpty() ? "the controller goes on taking steps" : left));
+            throw new Violation("the cluster does not converge: "
+                    + (left.isEmpty() ? "the controller keeps executing steps" : left));
         }
 
         private SimulatedNode newNode(boolean hasRegion, boolean hasZone) {
@@ -199,8 +199,8 @@ record SimulationSchedule(long seed, List<Event> events) {
         }
 
         private void endFaults() {
-            simulation.tell("all", "faults end");
-            simulation.isCalm = true;
+            simulation.log("all", "faults end");
+            simulation.faultsEnded = true;
             writes = 3;
             for (SimulatedNode node : nodes) {
                 node.cutOff(0);
@@ -214,7 +214,7 @@ record SimulationSchedule(long seed, List<Event> events) {
         }
 
         private void happen(Event event) {
-            simulation.tell(event.kind, node(event) + " for " + event.millis + " ms");
+            simulation.log(event.kind, node(event) + " for " + event.millis + " ms");
             SimulatedNode node = node(event);
             switch (event.kind) {
                 case KILL -> {
@@ -271,28 +271,29 @@ record SimulationSchedule(long seed, List<Event> events) {
                         newNodeLike(node).join(others(null), node.name);
                     }
                 }
-                case DIVIDE -> divide(1 + event.who % 4);
+                case DIVIDE -> split(1 + event.who % 4);
                 case MAKE_PRIMARY -> {
                     String region = REGIONS.get(event.who % 2);
                     simulation.checks.promised((String) null);
-                    boolean isAlone = simulation.now() > wished; // otherwise an earlier request may still take effect
-                    wished = simulation.now() + LATE_MILLIS;
+                    boolean isAlone = simulation.now()
+                            > requestPendingUntil; // otherwise an earlier request may still take effect
+                    requestPendingUntil = simulation.now() + LATE_MILLIS;
                     repeat(
                             controller -> controller.makePrimary(region).thenApply(done -> {
-                                if (isAlone && simulation.now() < wished) {
+                                if (isAlone && simulation.now() < requestPendingUntil) {
                                     simulation.checks.promised(region);
                                 }
                                 return done;
                             }),
                             3);
                 }
-                case GO_ON_WITHOUT_MOST -> loseMost();
+                case LOSE_MAJORITY -> loseMajority();
                 case UPGRADE -> {
                     node.stop();
                     node.forms = FeatureVersions.LATEST;
                     simulation.after(event.millis, () -> start(node));
                 }
-                case WRITE_MUCH -> {
+                case HEAVY_WRITES -> {
                     writes = (int) ShardCondition.BUSY_WRITES_PER_SECOND + 100;
                     simulation.after(event.millis, () -> writes = 3);
                 }
@@ -304,9 +305,9 @@ record SimulationSchedule(long seed, List<Event> events) {
             }
         }
 
-        private void divide(int shards) {
+        private void split(int shards) {
             repeat(
-                    controller -> controller.divide(shards).thenApply(done -> {
+                    controller -> controller.split(shards).thenApply(done -> {
                         simulation.checks.promised(shards);
                         return true;
                     }),
@@ -316,20 +317,20 @@ record SimulationSchedule(long seed, List<Event> events) {
         /** When a node starts a step, injects a fault into it or another node, or a further operator request. */
         private void strike(SimulatedNode taker) {
             int who = simulation.random(100, 6, taker.number);
-            if (simulation.isCalm || simulation.now() > strikeUntil || who % 3 > 0) {
+            if (simulation.faultsEnded || simulation.now() > strikeUntil || who % 3 > 0) {
                 return;
             }
             SimulatedNode struck = who % 2 == 0 ? taker : nodes.get(who % nodes.size());
             int millis = 300 + simulation.random(10_000, 7, taker.number);
             simulation.after(simulation.random(1_200, 8, taker.number), () -> {
-                simulation.tell("STRIKE", struck + " for " + millis + " ms");
+                simulation.log("STRIKE", struck + " for " + millis + " ms");
                 switch (who % 5) {
                     case 0 -> {
                         struck.stop();
                         simulation.after(millis, () -> start(struck));
                     }
                     case 1 -> struck.pause(millis);
-                    case 2 -> divide(1 + who % 4);
+                    case 2 -> split(1 + who % 4);
                     default -> {
                         struck.cutOff(1);
                         simulation.after(millis, () -> struck.cutOff(0));
@@ -361,16 +362,16 @@ record SimulationSchedule(long seed, List<Event> events) {
         }
 
         /** Retries an operator request on random nodes until it succeeds or the attempts are used up. */
-        private void repeat(Function<SimulatedController, CompletableFuture<?>> wish, int times) {
+        private void repeat(Function<SimulatedController, CompletableFuture<?>> request, int times) {
             SimulatedNode node = nodes.get(random.nextInt(nodes.size()));
             if (node.isRunning() && node.home.applied != null) {
-                var unused = wish.apply(node.controller).whenComplete((done, failure) -> {
+                var unused = request.apply(node.controller).whenComplete((done, failure) -> {
                     if (failure != null && times > 0) {
-                        simulation.after(3_000, () -> repeat(wish, times - 1));
+                        simulation.after(3_000, () -> repeat(request, times - 1));
                     }
                 });
             } else if (times > 0) {
-                simulation.after(1_000, () -> repeat(wish, times - 1));
+                simulation.after(1_000, () -> repeat(request, times - 1));
             }
         }
 
@@ -387,7 +388,7 @@ record SimulationSchedule(long seed, List<Event> events) {
             });
             repeat(
                     controller -> controller.remove(node.endpoint).whenComplete((done, failure) -> {
-                        if (failure != null && simulation.isCalm && !node.state.isOut()) {
+                        if (failure != null && simulation.faultsEnded && !node.state.isOut()) {
                             unwanted.remove(node); // The node is still needed, and the operator does not retry.
                         }
                     }),
@@ -395,7 +396,7 @@ record SimulationSchedule(long seed, List<Event> events) {
         }
 
         /** Loses a majority of the voters and starts a quorum recovery. */
-        private void loseMost() {
+        private void loseMajority() {
             List<PeerId> voters =
                     simulation.checks.acknowledged(GroupContext.HOME).members.voters();
             if (nodes.size() == 1 || !lost.isEmpty()) {

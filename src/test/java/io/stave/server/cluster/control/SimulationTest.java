@@ -32,22 +32,22 @@ class SimulationTest {
     }
 
     private static String explain(SimulationSchedule shortened, Violation found) {
-        String story;
+        String eventLog;
         try {
             Simulation unused = shortened.run(true);
-            story = "";
+            eventLog = "";
         } catch (Violation e) {
-            story = String.join("\n", e.story) + "\n" + e.getMessage();
+            eventLog = String.join("\n", e.eventLog) + "\n" + e.getMessage();
         }
-        return found.getMessage() + "\n\nRepeat it with -Dstave.simulation.seed=" + shortened.seed()
-                + "\n\nThese events are enough:\n"
+        return found.getMessage() + "\n\nReproduce with -Dstave.simulation.seed=" + shortened.seed()
+                + "\n\nMinimal failing schedule:\n"
                 + shortened.events().stream().map(Object::toString).collect(Collectors.joining("\n"))
-                + "\n\nWhat happens then:\n" + story;
+                + "\n\nTrace:\n" + eventLog;
     }
 
     /** Every step type must be exercised. If one is not, {@link SimulationSchedule} lacks an event. */
     @Test
-    void clusterConvergesWithoutDataLossUsingEveryStep() {
+    void clusterConvergesWithoutDataLossUnderRandomFaults() {
         Set<Class<?>> taken = new HashSet<>();
         for (long seed = SEED; seed < SEED + RUNS; seed++) {
             taken.addAll(run(seed).steps);
@@ -58,7 +58,7 @@ class SimulationTest {
     }
 
     @Test
-    void sameSeedReproducesTheRun() {
+    void simulationIsDeterministicForAGivenSeed() {
         for (long seed = 0; seed < 5; seed++) {
             assertEquals(run(seed).trace(), run(seed).trace());
         }

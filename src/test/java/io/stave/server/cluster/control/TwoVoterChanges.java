@@ -22,7 +22,7 @@ final class TwoVoterChanges {
 
     /** Records that a leader has irrevocably submitted a change to these two voters to JRaft. */
     void begun(SimulatedReplica leader, List<PeerId> voters) {
-        leader.node.simulation.tell(leader.node, "changes group " + leader.group + " to the two voters " + voters);
+        leader.node.simulation.log(leader.node, "changes group " + leader.group + " to the two voters " + voters);
         Change change = new Change(leader.group, voters);
         if (voters.stream().allMatch(voter -> leader.node.reach(voter, leader.group) != null)) {
             begunWithBoth.add(change);

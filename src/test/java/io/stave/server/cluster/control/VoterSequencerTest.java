@@ -25,7 +25,7 @@ class VoterSequencerTest {
         return ALL.stream().filter(node -> (bits >> ALL.indexOf(node) & 1) == 1).toList();
     }
 
-    private static boolean answers(List<PeerId> voters, List<PeerId> lost) {
+    private static boolean hasQuorum(List<PeerId> voters, List<PeerId> lost) {
         return voters.stream().filter(member -> !lost.contains(member)).count() > voters.size() / 2;
     }
 
@@ -53,25 +53,25 @@ class VoterSequencerTest {
     }
 
     @Test
-    void everyChangeKeepsAReachableMajority() {
+    void everyVoterChangeKeepsAReachableMajority() {
         forAll((voters, wanted, lost) -> {
             VoterChange step = VoterSequencer.next(voters, wanted, lost, wanted);
             if (step == null) {
                 return;
             }
             List<PeerId> next = after(voters, step);
-            assertTrue(answers(next, lost));
+            assertTrue(hasQuorum(next, lost));
             if (step.begins() && voters.size() > 1) {
                 List<PeerId> more = new ArrayList<>(lost);
                 more.add(step.member());
-                assertTrue(answers(next, more), "the new one fails at once");
+                assertTrue(hasQuorum(next, more), "the quorum should survive an immediate failure of the new voter");
                 assertTrue(voters.stream().noneMatch(member -> lost.contains(member) && !wanted.contains(member)));
             }
         });
     }
 
     @Test
-    void votersConvergeOnTheWantedSetIfNoneIsLost() {
+    void votersConvergeOnTheTargetSetIfAllNodesAreUp() {
         forAll((voters, wanted, lost) -> {
             if (!lost.isEmpty()) {
                 return;
@@ -85,12 +85,12 @@ class VoterSequencerTest {
                 }
                 now = after(now, step);
             }
-            throw new AssertionError("it has no end");
+            throw new AssertionError("the voter set does not converge");
         });
     }
 
     @Test
-    void noVoterLeavesWhileANewOneIsCatchingUp() {
+    void noVoterIsRemovedWhileANewOneIsCatchingUp() {
         forAll((voters, wanted, lost) -> {
             boolean waits = wanted.stream().anyMatch(member -> !voters.contains(member) && !lost.contains(member));
             if (waits) {
@@ -100,29 +100,29 @@ class VoterSequencerTest {
     }
 
     @Test
-    void lostVoterOfThreeLeavesBeforeAPromotion() {
+    void downVoterOfThreeIsRemovedBeforeALearnerIsPromoted() {
         List<PeerId> lost = of(0b0100);
-        assertNull(VoterSequencer.next(of(0b0111), of(0b1111), lost, of(0b1000)), "it may come back");
+        assertNull(VoterSequencer.next(of(0b0111), of(0b1111), lost, of(0b1000)), "the down voter may return");
         assertEquals(
                 new VoterChange(ALL.get(2), false),
                 VoterSequencer.next(of(0b0111), of(0b1011), lost, of(0b1000)),
-                "is replaced");
+                "the down voter is being replaced");
         assertEquals(new VoterChange(ALL.get(3), true), VoterSequencer.next(of(0b0011), of(0b1011), lost, of(0b1000)));
     }
 
     /** Otherwise one more failure would stop a group that should tolerate one of three. */
     @Test
-    void voterStaysWhileItsReplacementMayReturn() {
+    void voterIsNotRemovedWhileItsReplacementIsDown() {
         assertNull(VoterSequencer.next(of(0b0111), of(0b1110), of(0b1000), of(0b0110)));
         assertEquals(
                 new VoterChange(ALL.get(3), true),
                 VoterSequencer.next(of(0b0111), of(0b1110), List.of(), of(0b1110)),
-                "is back");
+                "the replacement is back");
     }
 
     /** The group still commits, so one of them must be alive, but it is unknown which. */
     @Test
-    void noVoterLeavesWhileAMajorityAppearsLost() {
+    void noVoterIsRemovedWhileAMajorityAppearsToBeDown() {
         assertNull(VoterSequencer.next(of(0b0111), of(0b1000), of(0b0011), of(0b1000)));
     }
 }

@@ -40,7 +40,7 @@ final class WatchedCluster implements ClusterOperations {
             var unused = action.get().whenComplete((value, failure) -> {
                 node.simulation.interrupter.accept(new Moment(node, what, true));
                 node.whenRunning(() -> {
-                    boolean isTold = failure == null ? done.complete(value) : done.completeExceptionally(failure);
+                    boolean isTransfer = failure == null ? done.complete(value) : done.completeExceptionally(failure);
                 });
             });
         });

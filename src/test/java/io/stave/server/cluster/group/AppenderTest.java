@@ -23,7 +23,7 @@ class AppenderTest extends TestLeader {
     private static final ServiceTransaction LOCK = ServiceTransaction.of(
             new Put(KEY, new byte[1], null, Command.in(TimeUnit.MINUTES.toMillis(1)), Condition.ABSENT, false));
 
-    private CompletableFuture<Attempt<Outcome>> answerAfter(long seconds) {
+    private CompletableFuture<Attempt<Outcome>> appendAndApplyAfter(long seconds) {
         CompletableFuture<Attempt<Outcome>> answer = appender.append(TransactionCodec.encode(LOCK), LOCK);
         nanos += TimeUnit.SECONDS.toNanos(seconds);
         ((Proposal) log.remove().getDone()).applied(Attempt.done(new Outcome(true, -1, List.of())));
@@ -32,16 +32,16 @@ class AppenderTest extends TestLeader {
 
     /** The next leader may have granted the lock to another client by now. */
     @Test
-    void lateLockResponseRequiresContinuedLeadership() {
-        assertTrue(answerAfter(9).join().get().applied());
+    void delayedLockWriteIsAcknowledgedOnlyIfTheNodeIsStillLeader() {
+        assertTrue(appendAndApplyAfter(9).join().get().applied());
         leads = false;
-        assertTrue(answerAfter(0).join().get().applied());
-        assertTrue(answerAfter(9).join().failedWith(Reason.OUTCOME_UNKNOWN));
+        assertTrue(appendAndApplyAfter(0).join().get().applied());
+        assertTrue(appendAndApplyAfter(9).join().failedWith(Reason.OUTCOME_UNKNOWN));
     }
 
     /** Its sender has accepted the write as a hand-off, or told its client that it was not executed. */
     @Test
-    void entryPastItsDeadlineIsNotAppended() {
+    void writePastItsDeadlineIsNotAppendedToTheRaftLog() {
         byte[] entry = TransactionCodec.encode(LOCK);
         TransactionCodec.expire(entry, 1);
         CompletableFuture<Attempt<Outcome>> answer = appender.append(entry, LOCK);

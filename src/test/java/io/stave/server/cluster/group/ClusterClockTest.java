@@ -22,11 +22,11 @@ class ClusterClockTest {
     private final ClusterClock clock = new ClusterClock(() -> wall, () -> nanos);
 
     @Test
-    void medianOfThreeClocksIsUsed() {
+    void clusterTimeIsTheMedianOfThreeNodeClocks() {
         List<PeerId> all = List.of(SELF, ONE, TWO);
         wall = NOW + DAY;
         clock.update(SELF, all);
-        assertFalse(clock.isKnown(), "one of three says nothing");
+        assertFalse(clock.isKnown(), "one of three clocks is not a majority");
         clock.recordSample(ONE, NOW, 0);
         clock.recordSample(TWO, NOW + 5, 0);
         clock.update(SELF, all);
@@ -41,7 +41,7 @@ class ClusterClockTest {
     }
 
     @Test
-    void earlierOfTwoClocksIsUsed() {
+    void clusterTimeIsTheEarlierOfTwoNodeClocks() {
         List<PeerId> all = List.of(SELF, ONE);
         clock.recordSample(ONE, NOW + DAY, 0);
         clock.update(SELF, all);
@@ -52,7 +52,7 @@ class ClusterClockTest {
     }
 
     @Test
-    void agreeingClocksAreUsedUnchanged() {
+    void clusterTimeIsTheLocalClockIfPeerClocksAreClose() {
         clock.recordSample(ONE, NOW - 100, 200);
         clock.recordSample(TWO, NOW - 50, 0);
         clock.update(SELF, List.of(SELF, ONE, TWO));

@@ -59,7 +59,7 @@ class DamagedLogTest {
     @TempDir
     private Path directory;
 
-    private final LogManager engine = new LogManagerImpl();
+    private final LogManager logManager = new LogManagerImpl();
     private final List<AppendEntriesRequest> sent = new ArrayList<>();
     private RaftLogStore store;
 
@@ -75,7 +75,7 @@ class DamagedLogTest {
         options.setLogEntryCodecFactory(LogEntryV2CodecFactory.getInstance());
         options.setRaftOptions(new RaftOptions());
         options.setNodeMetrics(new NodeMetrics(false));
-        assertTrue(engine.init(options));
+        assertTrue(logManager.init(options));
         damage(directory);
     }
 
@@ -105,14 +105,14 @@ class DamagedLogTest {
 
     @AfterEach
     void stop() throws InterruptedException {
-        engine.shutdown();
-        engine.join();
+        logManager.shutdown();
+        logManager.join();
         store.close();
     }
 
     /** With a follower's lock leaked, the leader could neither step down nor shut down. */
     @Test
-    void replicatorLeaksNoLockAndReportsNoTerm() {
+    void replicatorReleasesItsLockAndSendsNoTermForACorruptEntry() {
         ThreadId follower = Replicator.start(leader(), new RaftOptions());
         assertFalse(follower.isLocked(), "after a probe");
         Replicator.sendHeartbeat(follower, null);
@@ -120,20 +120,20 @@ class DamagedLogTest {
         assertEquals(2, sent.size());
         for (AppendEntriesRequest request : sent) {
             assertEquals(1, request.getPrevLogIndex());
-            assertTrue(request.getPrevLogTerm() < 0, "no follower may take its own entry for the leader's");
+            assertTrue(request.getPrevLogTerm() < 0, "no follower may match its own entry against the corrupt one");
         }
     }
 
     /** Otherwise two nodes with the same corrupt entry would agree on it. */
     @Test
-    void otherReadersOfTheEntryGetAnException() {
-        assertThrows(LogEntryCorruptedException.class, () -> engine.getTerm(1));
-        assertThrows(LogEntryCorruptedException.class, () -> engine.getEntry(1));
+    void readingACorruptRaftLogEntryThrows() {
+        assertThrows(LogEntryCorruptedException.class, () -> logManager.getTerm(1));
+        assertThrows(LogEntryCorruptedException.class, () -> logManager.getEntry(1));
     }
 
     /** A damaged replica stops if its peers suffice; a follower then gets the entry from them. */
     @Test
-    void corruptionIsReportedToTheOwningShard(@TempDir Path root) throws Exception {
+    void raftLogCorruptionIsReportedOnlyToTheAffectedShard(@TempDir Path root) throws Exception {
         PeerId self = new PeerId("127.0.0.1", 1);
         NodeContext node = NodeContext.of(root, Runnable::run, NodeHost.of(root), Map.of(), "");
         NodeManager.getInstance().addAddress(self.getEndpoint());
@@ -159,7 +159,7 @@ class DamagedLogTest {
         return new LocalShard(
                 GroupContext.of(number, own, self, node, () -> {}),
                 new ShardClient(network::call, number),
-                (group, log, listener, takesPart) -> RaftMember.start(group, network, log, listener, takesPart),
+                (group, log, listener, participates) -> RaftMember.start(group, network, log, listener, participates),
                 () -> {},
                 () -> {});
     }
@@ -173,7 +173,7 @@ class DamagedLogTest {
         options.setPeerId(new PeerId("127.0.0.1", 2));
         options.setReplicatorType(ReplicatorType.Follower);
         options.setTerm(8);
-        options.setLogManager(engine);
+        options.setLogManager(logManager);
         options.setBallotBox(new BallotBox());
         options.setNode(new NodeImpl("damaged", self) {
             @Override
@@ -192,7 +192,7 @@ class DamagedLogTest {
         return options;
     }
 
-    private static <T> T fake(Class<T> type, InvocationHandler answers) {
-        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, answers));
+    private static <T> T fake(Class<T> type, InvocationHandler handler) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }
 }

@@ -10,14 +10,14 @@ class FeatureVersionsTest {
 
     /** Otherwise a leader of that release would treat all nodes as newer than itself. */
     @Test
-    void firstReleaseIsSentNoVersionNewerThanItsOwn() {
+    void legacyFeatureVersionFieldIsCappedWhenEncoding() {
         Struct said = FeatureVersions.encode(FeatureVersions.LATEST);
         assertEquals(2, Fields.number(said, "forms"));
         assertEquals(FeatureVersions.LATEST, FeatureVersions.decode(said));
     }
 
     @Test
-    void legacyVersionFieldIsCappedAtTheFirstRelease() {
+    void legacyFeatureVersionFieldIsCappedWhenDecoding() {
         assertEquals(0, FeatureVersions.decode(Fields.of()));
         assertEquals(2, FeatureVersions.decode(Fields.of("forms", 2)));
         assertEquals(2, FeatureVersions.decode(Fields.of("forms", 3)));

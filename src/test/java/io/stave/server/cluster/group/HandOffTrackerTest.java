@@ -30,70 +30,70 @@ class HandOffTrackerTest {
     }
 
     /** Advances one minute, during which all peers report that they accept no hand-offs. */
-    private void calmMinute(HandOffTracker watch) {
+    private void minuteWithoutHandOffs(HandOffTracker tracker) {
         for (int i = 0; i < 60; i++) {
             seconds++;
-            watch.onPeerReports(0);
+            tracker.onPeerReports(0);
         }
     }
 
     @Test
-    void timesAreRecordedUnlessAllNodesAreCalm() {
+    void leaderRecordsWriteTimesWhileAnyNodeMayHoldHintedHandOffs() {
         try (HandOffStore store = new HandOffStore(directory.resolve("store"))) {
-            HandOffTracker watch = new HandOffTracker(this::nanos, store);
-            assertEquals(0, watch.entryFlags(), "older nodes could not read it");
-            watch.setSupported(true);
-            assertEquals(ALL, watch.entryFlags(), "nobody has said anything yet");
-            calmMinute(watch);
-            assertEquals(ALWAYS, watch.entryFlags());
+            HandOffTracker tracker = new HandOffTracker(this::nanos, store);
+            assertEquals(0, tracker.entryFlags(), "older nodes could not read the flags");
+            tracker.setSupported(true);
+            assertEquals(ALL, tracker.entryFlags(), "no peer has reported yet");
+            minuteWithoutHandOffs(tracker);
+            assertEquals(ALWAYS, tracker.entryFlags());
             seconds += 3;
-            assertEquals(ALL, watch.entryFlags(), "what they have said is old");
-            calmMinute(watch);
-            watch.onPeerReports(Long.MAX_VALUE);
-            watch.onPeerReports(0);
-            assertEquals(ALL, watch.entryFlags(), "one was in doubt just now");
-            calmMinute(watch);
+            assertEquals(ALL, tracker.entryFlags(), "the peers' reports are stale");
+            minuteWithoutHandOffs(tracker);
+            tracker.onPeerReports(Long.MAX_VALUE);
+            tracker.onPeerReports(0);
+            assertEquals(ALL, tracker.entryFlags(), "a peer recently lost contact with a leader");
+            minuteWithoutHandOffs(tracker);
             store.accept("a:1:2", new HandOff(new Delete(TestNodes.key("k")), 1, 1, 1));
-            watch.onPeerReports(0);
-            assertEquals(ALL, watch.entryFlags(), "this node has one itself");
+            tracker.onPeerReports(0);
+            assertEquals(ALL, tracker.entryFlags(), "this node holds a hand-off");
         }
     }
 
     @Test
-    void nodeSignalsDoubtSecondsBeforeAcceptingHandOffs() {
+    void nodeWarnsPeersSecondsBeforeItAcceptsHintedHandOffs() {
         try (HandOffStore store = new HandOffStore(directory.resolve("store"))) {
-            HandOffTracker watch = new HandOffTracker(this::nanos, store);
-            GroupReachability shard = watch.contact(2);
-            assertFalse(shard.isProbeDue(), "nobody has wanted to know");
+            HandOffTracker tracker = new HandOffTracker(this::nanos, store);
+            GroupReachability shard = tracker.contact(2);
+            assertFalse(shard.isProbeDue(), "the group has not been queried yet");
             assertFalse(shard.isLost());
             assertTrue(shard.isProbeDue());
             seconds += 3;
-            assertFalse(watch.isQuiet());
+            assertFalse(tracker.isQuiet());
             assertFalse(shard.isLost());
             seconds += 4;
             assertTrue(shard.isLost());
             shard.heard(shard.now());
             assertFalse(shard.isLost());
-            assertTrue(watch.isQuiet());
+            assertTrue(tracker.isQuiet());
         }
     }
 
     @Test
-    void requestsWaitForTheElectionAfterARecovery() {
+    void requestsGetALongerTimeoutForTheElectionAfterQuorumRecovery() {
         try (HandOffStore store = new HandOffStore(directory.resolve("store"))) {
-            HandOffTracker watch = new HandOffTracker(this::nanos, store);
-            GroupReachability home = watch.contact(GroupContext.HOME);
+            HandOffTracker tracker = new HandOffTracker(this::nanos, store);
+            GroupReachability home = tracker.contact(GroupContext.HOME);
             assertTrue(home.isProbeDue());
             seconds += 40;
             assertEquals(2_000, home.timeoutMillis());
             assertTrue(home.isLost());
-            watch.expectLeaders();
+            tracker.expectLeaders();
             assertEquals(10_000, home.timeoutMillis());
             assertFalse(home.isLost());
-            assertTrue(home.isInDoubt(), "the node knows no more of the log than before");
-            assertTrue(home.isSilent(), "a recovery that has failed can be repeated at once");
+            assertTrue(home.isInDoubt(), "the node has learned nothing new about the log");
+            assertTrue(home.isSilent(), "a failed recovery can be retried immediately");
             seconds += 7;
-            assertTrue(home.isLost(), "nobody was elected");
+            assertTrue(home.isLost(), "no leader was elected");
             seconds += 4;
             assertEquals(2_000, home.timeoutMillis());
         }

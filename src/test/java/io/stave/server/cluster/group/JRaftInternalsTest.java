@@ -83,7 +83,7 @@ class JRaftInternalsTest {
     }
 
     @Test
-    void nonLeaderRejectsEntries() {
+    void proposalToANonLeaderIsRejectedAsRetryable() {
         Proposal proposal = new Proposal(new TransferThrottle(System::nanoTime));
         node.apply(new Task(ByteBuffer.allocate(1), proposal));
         assertEquals(
@@ -92,7 +92,7 @@ class JRaftInternalsTest {
     }
 
     @Test
-    void jraftRejectionMessagesAreUnchanged() throws Exception {
+    void jraftStillUsesTheErrorMessagesThatStaveMatches() throws Exception {
         try (InputStream type = NodeImpl.class.getResourceAsStream("NodeImpl.class")) {
             String constants = new String(type.readAllBytes(), ISO_8859_1);
             for (String text : JRaftInternals.NOT_APPENDED) {
@@ -102,7 +102,7 @@ class JRaftInternalsTest {
     }
 
     @Test
-    void voteRequestRaisesTheTerm() {
+    void syntheticVoteRequestRaisesTheRaftTerm() {
         RequestVoteResponse answer = (RequestVoteResponse) JRaftInternals.raiseTerm(node, context, 1L << 32);
         assertEquals(1L << 32, answer.getTerm());
         assertEquals(State.STATE_FOLLOWER, node.getNodeState());
@@ -128,13 +128,13 @@ class JRaftInternalsTest {
             CompletableFuture<Message> reply = new CompletableFuture<>();
             TestNodes.until(
                     () -> { // retry if a stall outlasts a connection timeout
-                        CompletableFuture<Boolean> answered = new CompletableFuture<>();
+                        CompletableFuture<Boolean> responded = new CompletableFuture<>();
                         network.call(
                                 at,
                                 request,
                                 60_000,
-                                (answer, failure) -> answered.complete(answer != null && reply.complete(answer)));
-                        return answered.join();
+                                (answer, failure) -> responded.complete(answer != null && reply.complete(answer)));
+                        return responded.join();
                     });
             return assertInstanceOf(RequestVoteResponse.class, reply.join()).getGranted();
         } finally {
@@ -143,8 +143,8 @@ class JRaftInternalsTest {
     }
 
     @Test
-    void voterChecksAnUnknownCandidateByItsLog() throws Exception {
-        assertFalse(grantsPreVote(node, 10), "a node that is in no group has no vote");
+    void unknownCandidateGetsAPreVoteOnlyIfItsLogIsUpToDate() throws Exception {
+        assertFalse(grantsPreVote(node, 10), "a node outside any group must not vote");
         node.shutdown();
         node.join();
         log.close();
@@ -156,7 +156,7 @@ class JRaftInternalsTest {
         options.setFsm(new StateMachineAdapter() {
             @Override
             public void onApply(Iterator entries) {
-                throw new AssertionError("nobody leads");
+                throw new AssertionError("no entry can commit without a leader");
             }
 
             @Override
@@ -166,11 +166,11 @@ class JRaftInternalsTest {
         });
         assertTrue(node.init(options));
         assertTrue(grantsPreVote(node, 10));
-        assertFalse(grantsPreVote(node, 4), "its log is shorter");
+        assertFalse(grantsPreVote(node, 4), "the candidate's log is shorter");
     }
 
     @Test
-    void bootstrapLeaksNoThread() throws Exception {
+    void raftGroupBootstrapLeaksNoThread() throws Exception {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
         BootstrapOptions options = new BootstrapOptions();
         options.setGroupId("founded");

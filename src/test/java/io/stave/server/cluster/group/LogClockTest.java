@@ -28,14 +28,14 @@ class LogClockTest {
     void onlyTheLeaderTimestampsWrites() {
         assertNull(clock.begin());
         clock.becomeLeader(1_000);
-        assertTrue(begin().entryTime() > 1_001, "a write that a node took alone may come between");
+        assertTrue(begin().entryTime() > 1_001, "leaves room for the timestamp of a hand-off");
         clock.becomeFollower();
         assertNull(clock.begin());
     }
 
     /** The node was isolated for a while and used its own clock. */
     @Test
-    void newLeaderDiscardsAWrongWallClockTime() {
+    void newLeaderDiscardsTheSkewedTimeItUsedWhileIsolated() {
         clock.applied(1_000);
         clock.advanceTo(3_600_000);
         assertEquals(3_600_000, clock.safeEntryTime());
@@ -46,7 +46,7 @@ class LogClockTest {
 
     /** Otherwise a hand-off accepted in the meantime would look newer than the next write. */
     @Test
-    void logInStepWithTheWallClockDoesNotPauseForAWrite() {
+    void logTimeFollowingTheWallClockDoesNotPauseForPendingWrites() {
         clock.becomeLeader(1_000);
         Stamp unused = begin();
         now += 2_000;
@@ -55,7 +55,7 @@ class LogClockTest {
     }
 
     @Test
-    void timeAdvancesWithTheMonotonicClock() {
+    void logTimeAdvancesWithTheMonotonicClock() {
         clock.becomeLeader(1_000);
         long before = clock.millis();
         now += 700;
@@ -69,17 +69,17 @@ class LogClockTest {
         long expiry = lock.after(1_000);
         now += 30_000;
         Stamp next = begin();
-        assertTrue(next.entryTime() < expiry, "who comes while it waits does not get it");
+        assertTrue(next.entryTime() < expiry, "the lock must not expire while its write is pending");
         clock.end(lock);
         clock.end(next);
         now += 1_000 + 80;
-        assertTrue(clock.entryTime() < expiry, "also if the answer takes a while");
+        assertTrue(clock.entryTime() < expiry, "the TTL should allow for a slow response");
         now += 2 * LogClock.SLACK_MILLIS;
-        assertTrue(clock.entryTime() >= expiry, "and gone soon after");
+        assertTrue(clock.entryTime() >= expiry, "the lock should expire soon after its TTL");
     }
 
     @Test
-    void nodeStartedLongBeforeTheLeaderExpiresNothingEarly() {
+    void followerStartedLongBeforeTheLeaderDoesNotExpireKeysEarly() {
         clock.applied(1_000);
         now += 30_000; // log time stands still meanwhile
         clock.applied(1_002);
@@ -92,7 +92,7 @@ class LogClockTest {
 
     /** Otherwise a lock would expire early in a mostly idle cluster. */
     @Test
-    void timePausesForAPendingWriteEvenIfUnobserved() {
+    void logTimePausesForAPendingWriteEvenIfTheClockIsNotRead() {
         clock.becomeLeader(1_000);
         Stamp lock = begin();
         now += 30_000;
@@ -101,7 +101,7 @@ class LogClockTest {
     }
 
     @Test
-    void outOfOrderWritesPauseTimeOnlyWhileOneIsPending() {
+    void logTimeResumesOnlyAfterAllPendingWritesComplete() {
         clock.becomeLeader(1_000);
         Stamp first = begin();
         Stamp second = begin();
@@ -116,14 +116,14 @@ class LogClockTest {
     }
 
     @Test
-    void newLeaderContinuesThePreviousLeadersTime() {
+    void newLeaderContinuesFromThePreviousLeadersLogTime() {
         clock.applied(1_000);
         clock.onLeaderTime(61_000);
         now += 2_000;
         clock.becomeLeader(1_000);
         assertEquals(63_000, clock.millis());
         clock.onLeaderTime(1_000_000);
-        assertEquals(63_000, clock.millis(), "who leads listens to nobody");
+        assertEquals(63_000, clock.millis(), "a leader ignores times from other nodes");
     }
 
     /** The old leader paused log time for a write after this node last received its time. */
@@ -138,7 +138,7 @@ class LogClockTest {
     }
 
     @Test
-    void lateWriteStaysPendingWhileThisNodeLeads() {
+    void slowWriteCountsAsInFlightUntilLeadershipChanges() {
         clock.becomeLeader(1_000);
         Stamp lock = begin();
         assertFalse(clock.isLate(lock));
@@ -151,7 +151,7 @@ class LogClockTest {
     }
 
     @Test
-    void timeIsNeverEarlierThanTheLastAppliedEntry() {
+    void logTimeIsNeverEarlierThanTheLastAppliedEntry() {
         clock.onLeaderTime(1_000);
         clock.applied(9_000);
         clock.becomeLeader(9_000);

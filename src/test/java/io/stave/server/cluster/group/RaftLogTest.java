@@ -77,7 +77,7 @@ class RaftLogTest {
 
     @Test
     @Tag("proof")
-    void matchesAModelAcrossTruncationsAndReopens() {
+    void raftLogMatchesAModelAcrossTruncationsAndReopens() {
         int steps = TestDepth.of(1_000, 4_000, 20_000);
         Random random = new Random(11);
         TreeMap<Long, LogEntry> model = new TreeMap<>();
@@ -133,7 +133,7 @@ class RaftLogTest {
                 check(model, first, last, log);
                 // One entry of the other group, plus the bounds and configuration changes of both.
                 long others = store.stats().keys() - model.size();
-                assertTrue(others <= 5, others + " keys that are no entry");
+                assertTrue(others <= 5, others + " keys are not log entries");
             }
         }
         check(model, first, last, log);
@@ -142,7 +142,7 @@ class RaftLogTest {
     }
 
     @Test
-    void jumpToADistantSnapshotDeletesOnlyExistingEntries() {
+    void truncatingFarBeyondTheLastIndexLeavesAnEmptyUsableLog() {
         try (Stave store = open()) {
             RaftLog log = log(store, GROUP);
             assertTrue(log.appendEntry(entry(1, 1, new Random(1))));
@@ -155,7 +155,7 @@ class RaftLogTest {
     }
 
     @Test
-    void failedAppendIsReportedAsFailed() {
+    void appendFailsOnAnIndexGapOrAClosedStore() {
         Stave store = open();
         RaftLog log = log(store, GROUP);
         assertEquals(0, log.appendEntries(List.of(entry(5, 1, new Random(1)))), "a gap");
@@ -165,7 +165,7 @@ class RaftLogTest {
 
     /** Otherwise a power loss could erase entries that a majority has acknowledged. */
     @Test
-    void entriesAreSyncedBeforeAppendReturns() {
+    void raftLogEntriesAreFsyncedBeforeAppendReturns() {
         WatchedFileSystem files = new WatchedFileSystem();
         try (RaftLogStore logs = new RaftLogStore(files.watched(directory), NodeHost.of(directory))) {
             RaftLog log = log(logs.open(), GROUP);
@@ -180,7 +180,7 @@ class RaftLogTest {
 
     /** A leader that tries this was elected by nodes that have lost those entries. */
     @Test
-    void appliedEntriesCannotBeOverwritten() {
+    void appliedRaftLogEntriesCannotBeTruncated() {
         try (Stave store = open()) {
             RaftLog log = log(store, GROUP);
             for (int index = 1; index <= 5; index++) {

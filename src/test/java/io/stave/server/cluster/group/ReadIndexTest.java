@@ -17,14 +17,14 @@ import org.junit.jupiter.api.Test;
 /** Tests the batching of read index requests. */
 class ReadIndexTest {
 
-    private final Queue<ReadIndexClosure> questions = new ArrayDeque<>();
+    private final Queue<ReadIndexClosure> requests = new ArrayDeque<>();
     private final List<Integer> done = new ArrayList<>();
-    private boolean isShortOfMemory;
-    private final ReadIndex index = new ReadIndex((Node)
-            Proxy.newProxyInstance(Node.class.getClassLoader(), new Class<?>[] {Node.class}, (node, method, given) -> {
+    private boolean outOfMemory;
+    private final ReadIndex index = new ReadIndex((Node) Proxy.newProxyInstance(
+            Node.class.getClassLoader(), new Class<?>[] {Node.class}, (node, method, arguments) -> {
                 assertEquals("readIndex", method.getName());
-                questions.add((ReadIndexClosure) given[1]);
-                if (isShortOfMemory) {
+                requests.add((ReadIndexClosure) arguments[1]);
+                if (outOfMemory) {
                     throw new OutOfMemoryError();
                 }
                 return null;
@@ -34,43 +34,43 @@ class ReadIndexTest {
         var unused = index.reached().whenComplete((status, failure) -> done.add(failure == null ? number : -number));
     }
 
-    private void answer(Status status) {
-        questions.remove().run(status);
+    private void respond(Status status) {
+        requests.remove().run(status);
     }
 
     @Test
-    void waitingReadsShareOneRequestAndCompleteInOrder() {
+    void queuedReadsShareOneReadIndexRequestAndCompleteInOrder() {
         read(1);
         read(2);
         read(3);
         read(4);
-        assertEquals(1, questions.size());
-        answer(Status.OK());
+        assertEquals(1, requests.size());
+        respond(Status.OK());
         assertEquals(List.of(1), done);
         read(5);
-        assertEquals(1, questions.size());
-        answer(Status.OK());
+        assertEquals(1, requests.size());
+        respond(Status.OK());
         assertEquals(List.of(1, 2, 3, 4), done);
-        answer(new Status(RaftError.EPERM, "no leader"));
+        respond(new Status(RaftError.EPERM, "no leader"));
         assertEquals(List.of(1, 2, 3, 4, -5), done);
-        assertTrue(questions.isEmpty());
+        assertTrue(requests.isEmpty());
         read(6);
-        answer(Status.OK());
+        respond(Status.OK());
         assertEquals(List.of(1, 2, 3, 4, -5, 6), done);
     }
 
     /** Otherwise all later reads would wait forever. */
     @Test
-    void outOfMemoryDoesNotBlockTheNextRequest() {
-        isShortOfMemory = true;
+    void outOfMemoryInAReadIndexRequestDoesNotBlockLaterReads() {
+        outOfMemory = true;
         assertTrue(index.reached().isCompletedExceptionally());
-        isShortOfMemory = false;
+        outOfMemory = false;
         read(2);
-        answer(new Status(RaftError.ETIMEDOUT, "the first one"));
+        respond(new Status(RaftError.ETIMEDOUT, "the first one"));
         read(3);
         assertEquals(List.of(), done);
-        answer(Status.OK());
-        answer(Status.OK());
+        respond(Status.OK());
+        respond(Status.OK());
         assertEquals(List.of(2, 3), done);
     }
 }

@@ -51,25 +51,25 @@ class ReplicaSnapshotsTest {
     Path root;
 
     private final List<String> damage = new ArrayList<>();
-    private ReplicaSnapshots there;
-    private ReplicaSnapshots here;
+    private ReplicaSnapshots sender;
+    private ReplicaSnapshots receiver;
 
     /** The bytes sent so far, and how many more will be sent before the peer fails. */
     private final AtomicLong sent = new AtomicLong();
 
-    private final AtomicLong more = new AtomicLong(Long.MAX_VALUE);
+    private final AtomicLong bytesUntilFailure = new AtomicLong(Long.MAX_VALUE);
 
     @BeforeEach
     void begin() throws IOException {
-        there = open("there");
-        there.setServerAddr(new Endpoint("127.0.0.1", 1));
-        here = open("here");
+        sender = open("there");
+        sender.setServerAddr(new Endpoint("127.0.0.1", 1));
+        receiver = open("here");
         for (int file = 0; file < 3; file++) {
             byte[] content = new byte[LENGTH];
             new Random(file).nextBytes(content);
             Files.write(Files.createDirectories(root.resolve("store")).resolve(file + ".seg"), content);
         }
-        take(there, 10);
+        takeSnapshot(sender, 10);
     }
 
     private ReplicaSnapshots open(String name) {
@@ -80,7 +80,7 @@ class ReplicaSnapshotsTest {
     }
 
     /** Takes a snapshot that shares its files with the store. */
-    private void take(ReplicaSnapshots snapshots, long index) throws IOException {
+    private void takeSnapshot(ReplicaSnapshots snapshots, long index) throws IOException {
         SnapshotWriter writer = snapshots.create();
         ReplicaFiles.link(root.resolve("store"), Path.of(writer.getPath(), "data"));
         ReplicaSnapshots.addFilesWithDigests(writer, "data");
@@ -91,12 +91,12 @@ class ReplicaSnapshotsTest {
         writer.close();
     }
 
-    private @Nullable Object answer(Object[] arguments) {
+    private @Nullable Object respond(Object[] arguments) {
         GetFileRequest request = (GetFileRequest) arguments[1];
         @SuppressWarnings("unchecked")
         RpcResponseClosure<GetFileResponse> closure = (RpcResponseClosure<GetFileResponse>) arguments[3];
         if (FileService.getInstance().handleGetFile(request, null) instanceof GetFileResponse answer
-                && more.addAndGet(-answer.getData().size()) >= 0) {
+                && bytesUntilFailure.addAndGet(-answer.getData().size()) >= 0) {
             sent.addAndGet(answer.getData().size());
             closure.setResponse(answer);
             closure.run(Status.OK());
@@ -110,11 +110,11 @@ class ReplicaSnapshotsTest {
         RaftClientService nodes = (RaftClientService) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {RaftClientService.class},
-                (proxy, method, arguments) -> method.getName().equals("connect") ? true : answer(arguments));
+                (proxy, method, arguments) -> method.getName().equals("connect") ? true : respond(arguments));
         SnapshotCopierOptions options = new SnapshotCopierOptions();
         options.setRaftClientService(nodes);
-        try (SnapshotReader source = there.open();
-                SnapshotCopier copier = here.startToCopyFrom(source.generateURIForCopy(), options)) {
+        try (SnapshotReader source = sender.open();
+                SnapshotCopier copier = receiver.startToCopyFrom(source.generateURIForCopy(), options)) {
             copier.join();
             if (!copier.isOk()) {
                 assertNull(copier.getReader());
@@ -133,7 +133,7 @@ class ReplicaSnapshotsTest {
         }
     }
 
-    private boolean isArriving() throws IOException {
+    private boolean hasPartialDownload() throws IOException {
         try (var found = Files.list(root.resolve("here"))) {
             return found.anyMatch(path -> path.getFileName().toString().startsWith("arriving"));
         }
@@ -143,15 +143,16 @@ class ReplicaSnapshotsTest {
     void receivedSnapshotIsSyncedBeforeRaftPublishesIt() throws Exception {
         PowerCut disk = new PowerCut();
         Path directory = root.resolve("here");
-        here = new ReplicaSnapshots(disk.at(directory), bytes -> bytes, new RaftOptions(), Runnable::run, damage::add);
-        assertTrue(here.init(null));
+        receiver =
+                new ReplicaSnapshots(disk.at(directory), bytes -> bytes, new RaftOptions(), Runnable::run, damage::add);
+        assertTrue(receiver.init(null));
         assertTrue(transfer());
         assertEquals(Set.of(), disk.lost());
         assertEquals(Set.of(directory), disk.unforced(), "JRaft renames the snapshot and fsyncs this directory");
     }
 
     @Test
-    void linkedStoreSurvivesAPowerCut() throws IOException {
+    void hardLinkedCopyOfAStoreIsFsynced() throws IOException {
         PowerCut disk = new PowerCut();
         Files.writeString(root.resolve("store/MANIFEST"), "copied, not linked");
         ReplicaFiles.link(disk.at(root.resolve("store")), disk.at(root.resolve("copy/data")));
@@ -160,26 +161,26 @@ class ReplicaSnapshotsTest {
     }
 
     @Test
-    void transferResumesAcrossRestartsAndNewerSnapshots() throws Exception {
+    void snapshotTransferResumesAcrossRestartsAndNewerSnapshots() throws Exception {
         for (int i = 0; i < 4; i++) {
-            more.set(LENGTH / 2);
+            bytesUntilFailure.set(LENGTH / 2);
             assertFalse(transfer());
-            here = open("here");
-            assertTrue(isArriving());
+            receiver = open("here");
+            assertTrue(hasPartialDownload());
         }
         Files.delete(root.resolve("store/2.seg"));
         Files.write(root.resolve("store/3.seg"), new byte[LENGTH]);
-        take(there, 20);
-        more.set(Long.MAX_VALUE);
+        takeSnapshot(sender, 20);
+        bytesUntilFailure.set(Long.MAX_VALUE);
         assertTrue(transfer());
         assertTrue(sent.get() < 4.5 * LENGTH, "sent " + sent);
-        assertFalse(isArriving());
+        assertFalse(hasPartialDownload());
     }
 
     @Test
-    void repeatedTransfersMakeTheSenderDetectCorruption() throws Exception {
+    void senderDetectsACorruptSnapshotAfterRepeatedFailedTransfers() throws Exception {
         for (int i = 0; i < ReplicaSnapshots.SUSPECT_OPENINGS; i++) {
-            there.open().close();
+            sender.open().close();
         }
         assertEquals(List.of(), damage);
         Files.write(root.resolve("store/1.seg"), new byte[8], StandardOpenOption.WRITE);
@@ -191,25 +192,25 @@ class ReplicaSnapshotsTest {
     }
 
     @Test
-    void filesInTheLocalSnapshotAreNotTransferred() throws Exception {
-        take(here, 5);
+    void snapshotTransferSkipsFilesTheReceiverAlreadyHas() throws Exception {
+        takeSnapshot(receiver, 5);
         Files.write(root.resolve("store/3.seg"), new byte[LENGTH]);
-        take(there, 20);
+        takeSnapshot(sender, 20);
         assertTrue(transfer());
         assertTrue(sent.get() < 1.1 * LENGTH, "sent " + sent);
     }
 
     @Test
-    void partialTransferIsDeletedOnceALocalSnapshotIsAsNew() throws Exception {
-        more.set(LENGTH);
+    void partialSnapshotDownloadIsDeletedOnceItIsObsolete() throws Exception {
+        bytesUntilFailure.set(LENGTH);
         assertFalse(transfer());
-        take(here, 5);
-        here = open("here");
-        assertTrue(isArriving(), "this one is older");
-        take(here, 10);
-        here = open("here");
-        assertFalse(isArriving());
-        assertNotNull(here.open());
+        takeSnapshot(receiver, 5);
+        receiver = open("here");
+        assertTrue(hasPartialDownload(), "the local snapshot is older than the partial one");
+        takeSnapshot(receiver, 10);
+        receiver = open("here");
+        assertFalse(hasPartialDownload());
+        assertNotNull(receiver.open());
     }
 
     /** The sender controls the file names. */
@@ -219,13 +220,13 @@ class ReplicaSnapshotsTest {
                 .setName("../outside")
                 .setMeta(LocalFileMeta.getDefaultInstance())
                 .build();
-        FileTransfer arrived = new FileTransfer(here.partialDirectory(20), (request, answer) -> {}, bytes -> bytes);
+        FileTransfer arrived = new FileTransfer(receiver.partialDirectory(20), (request, answer) -> {}, bytes -> bytes);
         Files.write(arrived.path(RemoteFile.of(outside)), new byte[1]);
         LocalSnapshotPbMeta table = LocalSnapshotPbMeta.newBuilder()
                 .setMeta(SnapshotMeta.newBuilder().setLastIncludedIndex(20).setLastIncludedTerm(1))
                 .addFiles(outside)
                 .build();
-        assertThrows(IOException.class, () -> here.add(table, arrived));
+        assertThrows(IOException.class, () -> receiver.add(table, arrived));
         assertFalse(Files.exists(root.resolve("here/outside")));
     }
 }

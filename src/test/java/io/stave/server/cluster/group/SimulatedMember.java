@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A {@link RaftMember} backed by simulated Raft instead of JRaft, so without threads or files. */
+/** A {@link RaftMember} backed by simulated Raft instead of JRaft, so it needs no threads or files. */
 public final class SimulatedMember {
 
     /** Small enough that some hand-offs are rejected. */
@@ -46,13 +46,13 @@ public final class SimulatedMember {
     }
 
     /** Creates the state machine that applies JRaft's entries. */
-    public static ReplicaStateMachine machine(GroupContext context, Replica replica, NodeImpl engine) {
+    public static ReplicaStateMachine machine(GroupContext context, Replica replica, NodeImpl raftNode) {
         context.clock().applied(replica.time());
-        return new ReplicaStateMachine(context, replica, engine::getLastAppliedLogIndex);
+        return new ReplicaStateMachine(context, replica, raftNode::getLastAppliedLogIndex);
     }
 
     /** Installs a snapshot in a replica. */
-    public static void takeOver(ReplicaStateMachine machine, LogId last, Runnable exchange) {
+    public static void installSnapshot(ReplicaStateMachine machine, LogId last, Runnable exchange) {
         machine.installSnapshot(last, exchange);
     }
 
@@ -67,7 +67,7 @@ public final class SimulatedMember {
      * @param log an empty store, because the simulated Raft node keeps its own entries
      */
     public static RaftMember of(
-            GroupContext context, Replica replica, ReplicaStateMachine machine, NodeImpl engine, Stave log) {
-        return new RaftMember(context, new RaftLog(log, context.number()), replica, machine, engine);
+            GroupContext context, Replica replica, ReplicaStateMachine machine, NodeImpl raftNode, Stave log) {
+        return new RaftMember(context, new RaftLog(log, context.number()), replica, machine, raftNode);
     }
 }

@@ -34,16 +34,16 @@ abstract class TestLeader {
     Appender appender;
 
     /** A fake JRaft node that answers queries immediately and completes writes when the test says so. */
-    private final Node engine = (Node) Proxy.newProxyInstance(
+    private final Node raftNode = (Node) Proxy.newProxyInstance(
             Node.class.getClassLoader(),
             new Class<?>[] {Node.class},
-            (node, method, given) -> switch (method.getName()) {
+            (node, method, arguments) -> switch (method.getName()) {
                 case "apply" -> {
-                    log.add((Task) given[0]);
+                    log.add((Task) arguments[0]);
                     yield null;
                 }
                 case "readIndex" -> {
-                    ((ReadIndexClosure) given[1]).run(Status.OK(), 1, null);
+                    ((ReadIndexClosure) arguments[1]).run(Status.OK(), 1, null);
                     yield null;
                 }
                 case "isLeader" -> leads;
@@ -53,15 +53,16 @@ abstract class TestLeader {
     @BeforeEach
     void lead(@TempDir Path directory) {
         NodeHost real = NodeHost.of(directory);
-        NodeHost machine = (NodeHost) Proxy.newProxyInstance(
+        NodeHost host = (NodeHost) Proxy.newProxyInstance(
                 NodeHost.class.getClassLoader(),
                 new Class<?>[] {NodeHost.class},
-                (proxy, method, given) -> method.getName().equals("nanos") ? nanos : method.invoke(real, given));
-        NodeContext node = NodeContext.of(directory, Runnable::run, machine, Map.of(), "");
+                (proxy, method, arguments) ->
+                        method.getName().equals("nanos") ? nanos : method.invoke(real, arguments));
+        NodeContext node = NodeContext.of(directory, Runnable::run, host, Map.of(), "");
         node.forms().agreed(FeatureVersions.LATEST);
         context = GroupContext.of(GroupContext.HOME, directory, new PeerId("127.0.0.1", 1), node, () -> {});
         replica = new Replica(directory.resolve("data"), unused -> new CompletableFuture<>(), Runnable::run);
-        appender = new Appender(context, replica, engine, new ReadIndex(engine));
+        appender = new Appender(context, replica, raftNode, new ReadIndex(raftNode));
         context.clock().becomeLeader(1);
     }
 

@@ -34,7 +34,7 @@ class WallClockExpiryCorrectionTest extends TestLeader {
         append(ServiceTransaction.of(new Put(KEY, new byte[1], null, timeOfDay, Condition.NONE, false)));
     }
 
-    private void setBehind(long millis) {
+    private void setWallClockOffset(long millis) {
         byte[] record = ByteBuffer.allocate(Long.BYTES).putLong(millis).array();
         append(ServiceTransaction.of(new Put(ExpiryTimeBase.BEHIND, record)));
     }
@@ -60,8 +60,8 @@ class WallClockExpiryCorrectionTest extends TestLeader {
     }
 
     @Test
-    void expiryIsCorrectedEvenIfThePassPrecedesItsRecord() {
-        setBehind(HOUR);
+    void absoluteExpiryWrittenDuringAClockCorrectionIsAdjusted() {
+        setWallClockOffset(HOUR);
         expireAt(5 * HOUR);
         applyNext();
         applyNext();
@@ -71,7 +71,7 @@ class WallClockExpiryCorrectionTest extends TestLeader {
     }
 
     @Test
-    void passKeepsARecordReplacedAfterItWasRead() {
+    void clockCorrectionKeepsAnExpiryThatWasUpdatedConcurrently() {
         expireAt(4 * HOUR);
         applyAll();
         expireAt(5 * HOUR);
@@ -79,46 +79,46 @@ class WallClockExpiryCorrectionTest extends TestLeader {
         correctAll();
         applyAll();
 
-        setBehind(HOUR);
+        setWallClockOffset(HOUR);
         applyAll();
         correctAll();
         applyAll();
         assertEquals(5 * HOUR, replica.get(KEY).expiry());
     }
 
-    /** This node started with a long-idle log. A leader of that release would close the gap at once. */
+    /** This node started with a long-idle log. A leader on the first release would jump to the wall clock at once. */
     @Test
-    void entriesUseWallClockTimeWithFirstReleaseNodes() {
+    void entriesUseWallClockTimeWhileOldReleaseNodesAreMembers() {
         context.node().forms().agreed(FeatureVersions.FIRST);
         expireAt(Value.NEVER);
-        assertTrue(log.isEmpty(), "this machine's clock alone may be wrong");
+        assertTrue(log.isEmpty(), "the local clock alone may be wrong");
 
-        long timeOfDay = knowTimeOfDay();
+        long timeOfDay = syncClusterClock();
         expireAt(Value.NEVER);
         applyAll();
         assertTrue(replica.time() >= timeOfDay);
     }
 
     @Test
-    void missedUpgradeDoesNotAdvanceTheLogTime() {
-        setBehind(HOUR);
+    void staleFeatureVersionDoesNotMoveLogTimeToTheWallClock() {
+        setWallClockOffset(HOUR);
         applyAll();
         long before = replica.time();
         context.node().forms().agreed(FeatureVersions.FIRST);
-        long unused = knowTimeOfDay();
+        long unused = syncClusterClock();
         expireAt(Value.NEVER);
         applyAll();
         assertEquals(before, replica.time());
     }
 
-    private long knowTimeOfDay() {
+    private long syncClusterClock() {
         ClusterClock clock = context.node().clock();
         clock.update(context.self(), List.of(context.self()));
         return clock.millis();
     }
 
     @Test
-    void passDeletesTheRecordOfAKeyWithoutExpiry() {
+    void clockCorrectionDeletesTheExpiryRecordOfAPersistedKey() {
         expireAt(4 * HOUR);
         applyAll();
         expireAt(Value.NEVER);

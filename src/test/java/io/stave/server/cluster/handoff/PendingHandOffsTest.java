@@ -71,7 +71,7 @@ class PendingHandOffsTest {
     private LocalShard shard;
     private HandOffService handOffs;
 
-    private final NodeImpl engine = new NodeImpl("follower", SELF) {
+    private final NodeImpl raftNode = new NodeImpl("follower", SELF) {
         @Override
         public void readIndex(byte[] context, ReadIndexClosure done) {
             done.run(missed.isEmpty() ? Status.OK() : new Status(RaftError.ETIMEDOUT, "behind"), 1, null);
@@ -85,32 +85,33 @@ class PendingHandOffsTest {
     };
 
     @BeforeEach
-    void keepAWrite(@TempDir Path directory) {
+    void storeAHandOff(@TempDir Path directory) {
         NodeHost real = NodeHost.of(directory);
         node = SimulatedMember.node(
-                directory, fake(NodeHost.class, (proxy, method, given) -> switch (method.getName()) {
+                directory, fake(NodeHost.class, (proxy, method, arguments) -> switch (method.getName()) {
                     case "nanos" -> nanos;
-                    case "schedule" -> timers.add((Runnable) given[1]);
-                    default -> method.invoke(real, given);
+                    case "schedule" -> timers.add((Runnable) arguments[1]);
+                    default -> method.invoke(real, arguments);
                 }));
         GroupContext context = GroupContext.of(GroupContext.HOME, directory, SELF, node, () -> {});
         context.leadership().onLeaderElected(new PeerId("127.0.0.1", 2), 1);
         shard = new LocalShard(
                 context,
                 new ShardClient(this::acknowledge, GroupContext.HOME),
-                (group, log, listener, takesPart) -> {
+                (group, log, listener, participates) -> {
                     Replica replica = new Replica(directory.resolve("data"), log, Runnable::run);
                     return SimulatedMember.of(
-                            group, replica, SimulatedMember.machine(group, replica, engine), engine, null);
+                            group, replica, SimulatedMember.machine(group, replica, raftNode), raftNode, null);
                 },
                 () -> {},
                 () -> {});
         ShardSource shards = fake(
                 ShardSource.class,
-                (proxy, method, given) -> method.getName().equals("map") ? ShardMap.UNSHARDED : shard);
-        HandOffPeers others = fake(
-                HandOffPeers.class, (proxy, method, given) -> method.getName().equals("responding") ? List.of() : null);
-        handOffs = new HandOffService(SELF, node, shards, others, new Router(shards), () -> true);
+                (proxy, method, arguments) -> method.getName().equals("map") ? ShardMap.UNSHARDED : shard);
+        HandOffPeers peers = fake(
+                HandOffPeers.class,
+                (proxy, method, arguments) -> method.getName().equals("responding") ? List.of() : null);
+        handOffs = new HandOffService(SELF, node, shards, peers, new Router(shards), () -> true);
 
         write(put("old"));
         catchUp();
@@ -128,8 +129,8 @@ class PendingHandOffsTest {
         shard.close();
     }
 
-    private static <T> T fake(Class<T> type, InvocationHandler answers) {
-        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, answers));
+    private static <T> T fake(Class<T> type, InvocationHandler handler) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }
 
     private void acknowledge(Endpoint leader, Message request, long millis, PeerLink.Callback callback) {
@@ -147,7 +148,7 @@ class PendingHandOffsTest {
         assertTrue(
                 handOffs.execute(ServiceTransaction.of(command), Consistency.QUORUM)
                         .isDone(),
-                "it waits for no replica");
+                "the write should not wait for the local replica");
     }
 
     private String get() {
@@ -155,7 +156,7 @@ class PendingHandOffsTest {
         return value == null ? null : new String(value.bytes(), US_ASCII);
     }
 
-    private void letAMinutePass() {
+    private void advanceOneMinute() {
         nanos += TimeUnit.MINUTES.toNanos(1);
         List<Runnable> due = List.copyOf(timers);
         timers.clear();
@@ -170,17 +171,18 @@ class PendingHandOffsTest {
             replica.commit();
         }
         missed.clear();
-        letAMinutePass();
-        letAMinutePass();
+        advanceOneMinute();
+        advanceOneMinute();
     }
 
     @Test
-    void handOffIsVisibleUntilTheLaterWriteIsApplied() {
+    void readsReturnAHintedHandOffUntilALaterPutIsAppliedLocally() {
         write(put("later"));
-        assertEquals(0, node.handOffs().store().waitingCount(), "or it might be applied over the later one");
+        assertEquals(
+                0, node.handOffs().store().waitingCount(), "otherwise the hand-off could overwrite the later write");
         for (int minute = 0; minute < 3; minute++) {
             assertEquals("kept", get());
-            letAMinutePass();
+            advanceOneMinute();
         }
         catchUp();
         assertEquals("later", get());
@@ -189,14 +191,14 @@ class PendingHandOffsTest {
 
     /** Such a node may receive a copy, lead the group or apply the entry. */
     @Test
-    void handOffUsesTheOldFormatWithFirstReleaseNodes() {
+    void hintedHandOffOmitsTheVersionWhileOldReleaseNodesAreMembers() {
         node.forms().agreed(FeatureVersions.KNOWN_VERSIONS - 1);
-        assertEquals(HandOff.NO_VERSION, takeAlone().known());
+        assertEquals(HandOff.NO_VERSION, acceptWhileIsolated().known());
         node.forms().agreed(FeatureVersions.KNOWN_VERSIONS);
-        assertEquals(shard.replica().state().version(), takeAlone().known());
+        assertEquals(shard.replica().state().version(), acceptWhileIsolated().known());
     }
 
-    private HandOff takeAlone() {
+    private HandOff acceptWhileIsolated() {
         assertTrue(shard.contact().isProbeDue());
         nanos += TimeUnit.MINUTES.toNanos(1);
         Outcome outcome = handOffs.execute(ServiceTransaction.of(put("alone")), Consistency.ONE)
@@ -206,7 +208,7 @@ class PendingHandOffsTest {
     }
 
     @Test
-    void laterDeleteAlsoSupersedesAHandOff() {
+    void readsReturnAHintedHandOffUntilALaterDeleteIsAppliedLocally() {
         write(new Delete(KEY));
         assertEquals("kept", get());
         catchUp();

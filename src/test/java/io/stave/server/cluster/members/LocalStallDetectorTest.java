@@ -63,7 +63,7 @@ class LocalStallDetectorTest {
     }
 
     @Test
-    void largeSnapshotGetsTimeToLoad() {
+    void replicaLoadingALargeSnapshotIsNotReportedAsStalled() {
         observe(60, 0, 1L << 30);
         assertNull(progress.stall());
     }

@@ -38,17 +38,17 @@ class EpochsTest {
                 .toList();
     }
 
-    private static boolean isLed(Epochs epochs) {
+    private static boolean hasLeader(Epochs epochs) {
         return epochs.led() == epochs.number();
     }
 
     @Test
-    void exactlyOneOfTwoPartsWithLeadersWins() {
+    void exactlyOneOfTwoIndependentlyRecoveredPartitionsWins() {
         for (Epochs one : ALL) {
             for (Epochs other : ALL) {
                 assertFalse(
                         one.isSupersededBy(other, false) && other.isSupersededBy(one, false), one + " and " + other);
-                if (isLed(one) && isLed(other)) {
+                if (hasLeader(one) && hasLeader(other)) {
                     assertEquals(
                             !one.all().equals(other.all()),
                             one.isSupersededBy(other, false) || other.isSupersededBy(one, false),
@@ -59,8 +59,8 @@ class EpochsTest {
     }
 
     @Test
-    void oneOfThreePartsWins() {
-        List<Epochs> led = ALL.stream().filter(EpochsTest::isLed).toList();
+    void precedenceAmongThreeRecoveredPartitionsHasNoCycle() {
+        List<Epochs> led = ALL.stream().filter(EpochsTest::hasLeader).toList();
         for (Epochs one : led) {
             for (Epochs other : led) {
                 for (Epochs third : led) {
@@ -74,7 +74,7 @@ class EpochsTest {
 
     /** Two nodes recovered without the other two, and later one of them recovered alone. */
     @Test
-    void laterLossesDoNotChangeTheWinner() {
+    void winningPartitionStillWinsAfterASecondQuorumRecovery() {
         Epochs fewer = Epochs.NONE.with(1, NODES.subList(0, 1)).withLeader();
         Epochs more = Epochs.NONE.with(1, NODES.subList(1, 3)).withLeader();
         assertTrue(more.isSupersededBy(fewer, false));
@@ -85,22 +85,22 @@ class EpochsTest {
 
     /** Recovery was attempted on one node without reaching the other, and then run on the other alone. */
     @Test
-    void attemptedRecoveryLosesToACompletedOne() {
-        Epochs tried = Epochs.NONE.with(1, NODES.subList(2, 3));
-        Epochs went = Epochs.NONE.with(1, NODES.subList(1, 3)).withLeader();
-        assertTrue(tried.isSupersededBy(went, false));
-        assertFalse(went.isSupersededBy(tried, false));
+    void incompleteQuorumRecoveryIsSupersededByACompletedOne() {
+        Epochs attempted = Epochs.NONE.with(1, NODES.subList(2, 3));
+        Epochs completed = Epochs.NONE.with(1, NODES.subList(1, 3)).withLeader();
+        assertTrue(attempted.isSupersededBy(completed, false));
+        assertFalse(completed.isSupersededBy(attempted, false));
     }
 
     @Test
-    void memberUnawareOfTheRecoveryIsNotFenced() {
-        Epochs went = Epochs.NONE.with(1, NODES.subList(1, 3)).withLeader();
-        assertFalse(Epochs.NONE.isSupersededBy(went, true));
-        assertTrue(Epochs.NONE.isSupersededBy(went, false));
+    void memberUnawareOfAQuorumRecoveryIsNotFenced() {
+        Epochs completed = Epochs.NONE.with(1, NODES.subList(1, 3)).withLeader();
+        assertFalse(Epochs.NONE.isSupersededBy(completed, true));
+        assertTrue(Epochs.NONE.isSupersededBy(completed, false));
     }
 
     @Test
-    void encodingRoundTrips() {
+    void recoveryEpochsRoundTripThroughTheirEncodings() {
         for (Epochs epochs : ALL) {
             assertEquals(epochs, Epochs.decode(epochs.encode(), epochs.led()));
             assertEquals(
@@ -109,7 +109,7 @@ class EpochsTest {
     }
 
     @Test
-    void orderOfLostNodesInTheOldFormatIsIgnored() {
+    void epochComparisonIgnoresTheOrderOfLostNodesInTheOldFormat() {
         Epochs own = Epochs.decode("1=c:1:5,b:1:5", 1);
         assertFalse(own.isSupersededBy(
                 own.fromPeer(EpochInfo.decode(Fields.of("epoch", 1, "lost", List.of("c:1:5", "b:1:5")))), true));
@@ -117,7 +117,7 @@ class EpochsTest {
 
     /** The first release recorded only the second of two epochs. */
     @Test
-    void upgradedNodeAdoptsEpochsItDidNotRecord() {
+    void upgradedNodeWithPartialEpochHistoryIsNotFenced() {
         Epochs upgraded = Epochs.decode("2=b:1:5,c:1:5", 2);
         Epochs lost = Epochs.NONE.with(1, NODES.subList(0, 1)).withLeader();
         Epochs whole = lost.with(2, NODES.subList(1, 3)).withLeader();
@@ -129,7 +129,7 @@ class EpochsTest {
 
     /** An older release reports only the last epoch, and a node that joined it does not know which nodes were lost. */
     @Test
-    void epochsFromOlderReleasesAreAccepted() {
+    void recoveryEpochsReportedByOlderReleasesAreAccepted() {
         Epochs own = Epochs.NONE.with(1, NODES.subList(0, 1)).with(2, NODES).withLeader();
         Struct same = Fields.of("epoch", 2, "lost", NODES);
         assertEquals(own, own.fromPeer(EpochInfo.decode(same)));

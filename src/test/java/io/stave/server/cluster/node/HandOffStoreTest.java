@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the response to a hand-off whose durability is uncertain. */
 class HandOffStoreTest {
 
-    private static Stave failingForces(Path directory, Options options) {
+    private static Stave withFailingFsync(Path directory, Options options) {
         Stave real = Stave.open(directory, options);
         return (Stave) Proxy.newProxyInstance(
                 Stave.class.getClassLoader(), new Class<?>[] {Stave.class}, (proxy, method, arguments) -> {
@@ -35,12 +35,12 @@ class HandOffStoreTest {
     }
 
     @Test
-    void failedSyncReportsAnUnknownOutcome(@TempDir Path directory) {
+    void failedFsyncOfAHintedHandOffReportsAnUnknownOutcome(@TempDir Path directory) {
         NamespacedKey key = NamespacedKey.of(Namespace.DEFAULT, new byte[1]);
         HandOff write = new HandOff(new Put(key, new byte[1]), 2, 1, 1);
-        try (HandOffStore store = new HandOffStore(directory, 1 << 20, HandOffStoreTest::failingForces)) {
-            ServiceException answer = assertThrows(ServiceException.class, () -> store.accept("a:1:2", write));
-            assertEquals(Reason.OUTCOME_UNKNOWN, answer.reason());
+        try (HandOffStore store = new HandOffStore(directory, 1 << 20, HandOffStoreTest::withFailingFsync)) {
+            ServiceException failure = assertThrows(ServiceException.class, () -> store.accept("a:1:2", write));
+            assertEquals(Reason.OUTCOME_UNKNOWN, failure.reason());
         }
         try (HandOffStore store = new HandOffStore(directory)) {
             store.open();

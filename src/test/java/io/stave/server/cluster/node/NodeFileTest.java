@@ -30,7 +30,7 @@ class NodeFileTest {
 
     @Test
     void nodeFileVersion1IsReadable() throws IOException {
-        assertNull(NodeFile.read(directory), "no node");
+        assertNull(NodeFile.read(directory), "the file does not exist yet");
         Files.writeString(directory.resolve("node"), """
                 form = 1
                 name = 10.0.0.2:7380:17
@@ -45,12 +45,12 @@ class NodeFileTest {
         file.with(List.of(self), State.MEMBER).write(directory);
         assertEquals(new NodeFile(self, List.of(self), "", State.MEMBER), NodeFile.read(directory));
         Files.writeString(directory.resolve("node"), "form = 2\nname = 10.0.0.2:7380:17\n");
-        assertThrows(IOException.class, () -> NodeFile.read(directory), "a newer release has written it");
+        assertThrows(IOException.class, () -> NodeFile.read(directory), "written by a newer release");
         Files.writeString(directory.resolve("node"), "form = 1\nname = 10.0.0.2:7380:17\nstate = LATER\n");
-        assertThrows(IOException.class, () -> NodeFile.read(directory), "likewise");
+        assertThrows(IOException.class, () -> NodeFile.read(directory), "state from a newer release");
     }
 
-    private static void assertForm(String hex, RpcFrame frame, boolean routed) throws IOException {
+    private static void assertEncoding(String hex, RpcFrame frame, boolean routed) throws IOException {
         ByteBuf written = frame.encode(UnpooledByteBufAllocator.DEFAULT, routed);
         assertEquals(hex, ByteBufUtil.hexDump(written));
         assertEquals(frame, RpcFrame.decode(written.skipBytes(RpcFrame.LENGTH_BYTES), routed));
@@ -58,17 +58,17 @@ class NodeFileTest {
 
     /** Length, response flag, request id, type, message. Type ids must never change. */
     @Test
-    void frameVersion1IsUnchanged() throws IOException {
+    void rpcFrameVersion1KeepsItsWireFormat() throws IOException {
         BytesValue transaction = BytesValue.getDefaultInstance();
-        assertForm("00000006" + "01" + "00000007" + "00", new RpcFrame(true, 7, 0, "", transaction), false);
+        assertEncoding("00000006" + "01" + "00000007" + "00", new RpcFrame(true, 7, 0, "", transaction), false);
         Struct control = Struct.getDefaultInstance();
-        assertForm("00000006" + "00" + "00000007" + "0f", new RpcFrame(false, 7, 0, "", control), false);
+        assertEncoding("00000006" + "00" + "00000007" + "0f", new RpcFrame(false, 7, 0, "", control), false);
     }
 
     /** Used between nodes that support it. Adds the time and a length-prefixed address before the message. */
     @Test
-    void frameVersion2IsUnchanged() throws IOException {
-        assertForm(
+    void rpcFrameVersion2KeepsItsWireFormat() throws IOException {
+        assertEncoding(
                 "00000013" + "00" + "00000007" + "0f" + "0000000000000009" + "0003" + "613a31",
                 new RpcFrame(false, 7, 9, "a:1", Struct.getDefaultInstance()),
                 true);

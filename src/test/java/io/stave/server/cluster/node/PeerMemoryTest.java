@@ -39,50 +39,53 @@ class PeerMemoryTest {
     }
 
     /** A reports its state to B and receives what B remembers about it. */
-    private String meet(PeerMemory a) {
+    private String exchangeState(PeerMemory a) {
         String unused = b.receive(A, a.messageFor(B));
         return a.receive(B, b.messageFor(A));
     }
 
     @Test
-    void nodeWithIntactStateIsAccepted() throws IOException {
+    void restartedNodeWithIntactStateIsAcceptedByItsPeer() throws IOException {
         logs.put("1/" + A, new Log(5, 7));
-        assertEquals("", meet(openA(1, 10L)));
+        assertEquals("", exchangeState(openA(1, 10L)));
         logs.put("1/" + A, new Log(5, 5)); // A leader may overwrite unapplied entries.
-        assertEquals("", meet(openA(2, 20L, 10L)));
+        assertEquals("", exchangeState(openA(2, 20L, 10L)));
     }
 
     @Test
-    void rolledBackDirectoryIsDetected() throws IOException {
-        assertEquals("", meet(openA(2, 20L, 10L)));
-        assertTrue(meet(openA(2, 21L, 10L)).contains("older copy"));
-        assertTrue(meet(openA(3, 30L, 21L, 10L)).contains("older copy"), "and again, for it changes no memory");
+    void peerDetectsADataDirectoryRestoredFromAnOldCopy() throws IOException {
+        assertEquals("", exchangeState(openA(2, 20L, 10L)));
+        assertTrue(exchangeState(openA(2, 21L, 10L)).contains("older copy"));
+        assertTrue(
+                exchangeState(openA(3, 30L, 21L, 10L)).contains("older copy"),
+                "the first rejection must not change what the peer remembers");
     }
 
     @Test
-    void lossOfAcknowledgedEntriesIsDetected() throws IOException {
+    void peerDetectsThatANodeLostAcknowledgedLogEntries() throws IOException {
         logs.put("1/" + A, new Log(9, 9));
-        assertEquals("", meet(openA(1, 10L)));
+        assertEquals("", exchangeState(openA(1, 10L)));
         logs.put("1/" + A, new Log(3, 8));
-        assertTrue(meet(openA(2, 20L, 10L)).contains("entry 9"));
+        assertTrue(exchangeState(openA(2, 20L, 10L)).contains("entry 9"));
     }
 
     @Test
-    void nodeRejoiningUnderANewNameMayCatchUp() throws IOException {
+    void wipedNodeRejoiningWithANewIdIsAccepted() throws IOException {
         logs.put("1/" + A, new Log(9, 9));
-        assertEquals("", meet(openA(2, 20L, 10L)));
+        assertEquals("", exchangeState(openA(2, 20L, 10L)));
         String name = "127.0.0.1:7380:3";
         PeerMemory emptied =
                 open("emptied", name, new StartHistory(1, List.of(30L)), Map.of("1/" + name, new Log(3, 3)));
-        assertEquals("", emptied.receive(B, b.messageFor(A)), "what is meant for the former node at its address");
+        assertEquals(
+                "", emptied.receive(B, b.messageFor(A)), "state about the previous node at this address is ignored");
         assertEquals("", b.receive(name, emptied.messageFor(B)));
         assertEquals("", emptied.receive(B, b.messageFor(name)));
     }
 
     @Test
-    void peerStateSurvivesARestart() throws IOException {
-        assertEquals("", meet(openA(2, 20L, 10L)));
+    void peerStillDetectsARolledBackNodeAfterItsOwnRestart() throws IOException {
+        assertEquals("", exchangeState(openA(2, 20L, 10L)));
         start();
-        assertTrue(meet(openA(2, 21L, 10L)).contains("older copy"));
+        assertTrue(exchangeState(openA(2, 21L, 10L)).contains("older copy"));
     }
 }

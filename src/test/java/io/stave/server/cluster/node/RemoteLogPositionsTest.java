@@ -8,7 +8,7 @@ class RemoteLogPositionsTest {
 
     /** Otherwise its hand-off would overwrite a lock that was granted in the meantime. */
     @Test
-    void positionsReceivedWhileCutOffAreIgnored() {
+    void remoteLogPositionsReceivedWhilePartitionedAreIgnored() {
         RemoteLogPositions logs = new RemoteLogPositions();
         assertEquals(0, logs.time(2));
         logs.update(2, 10_000, 0, 7, false);

@@ -16,19 +16,19 @@ class StartHistoryTest {
     Path root;
 
     @Test
-    void successiveStartsFormAChain() throws IOException {
+    void startHistoryContainsEveryEarlierStart() throws IOException {
         StartHistory first = StartHistory.recordStart(root);
         StartHistory second = StartHistory.recordStart(root);
         StartHistory third = StartHistory.recordStart(root);
-        assertFalse(third.isMissing(StartHistory.NONE), "nobody has heard of it");
+        assertFalse(third.isMissing(StartHistory.NONE), "no peer has seen this node");
         assertFalse(third.isMissing(first));
         assertFalse(third.isMissing(second));
         assertFalse(third.isMissing(third));
-        assertTrue(second.isMissing(third), "a clone was started since");
+        assertTrue(second.isMissing(third), "a clone was started in the meantime");
     }
 
     @Test
-    void rolledBackDirectoryIsDetectedAfterManyRestarts() throws IOException {
+    void rolledBackDataDirectoryIsStillDetectedAfterManyRestarts() throws IOException {
         StartHistory unused = StartHistory.recordStart(root);
         Path copy = Files.copy(root.resolve("run"), root.resolve("copy"));
         StartHistory known = StartHistory.recordStart(root);

@@ -46,7 +46,7 @@ class MessengerTest {
     }
 
     @Test
-    void messagesAreBatchedWhileARequestIsInFlight() {
+    void pubSubMessagesAreBatchedWhileARequestIsInFlight() {
         messenger.send(message("1"));
         messenger.send(message("2"));
         messenger.send(message("3"));
@@ -61,7 +61,7 @@ class MessengerTest {
     }
 
     @Test
-    void messageEncodingRoundTrips() {
+    void pubSubMessageEncodingRoundTrips() {
         var sent = new io.stave.server.service.PubSubMessage(
                 Namespace.DEFAULT, false, true, new byte[] {0, -1}, new byte[] {7});
         var arrived = Messenger.decode(Messenger.encode(List.of(message("x"), sent)));
@@ -73,7 +73,7 @@ class MessengerTest {
     }
 
     @Test
-    void queueForAnUnresponsivePeerIsBounded() {
+    void pubSubQueueForAnUnresponsivePeerIsBounded() {
         String text = "x".repeat(1 << 20);
         for (int i = 0; i < 100; i++) {
             messenger.send(message(text));

@@ -93,7 +93,7 @@ class ProcedureClientTest extends TestNodes {
     }
 
     @Test
-    void delayedAttemptIsIgnoredAfterANoOpRetry() {
+    void delayedScriptAttemptIsIgnoredAfterItsRetryCompleted() {
         NamespacedKey wanted = key("wanted");
         Call takes = ProcedureContract.call(List.of(wanted), data -> {
             boolean isThere = data.execute(List.of(new Get(wanted))).result().value() != null;
@@ -136,11 +136,11 @@ class ProcedureClientTest extends TestNodes {
     }
 
     @Test
-    void callIsNotRetriedAfterAProcessPause() {
+    void requestIsNotRetriedAfterAProcessPausePastItsDeadline() {
         AtomicInteger tries = new AtomicInteger();
         NodeHost frozen = (NodeHost) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {NodeHost.class}, (proxy, method, arguments) -> {
-                    nanosAhead += method.getName().equals("schedule") ? TimeUnit.MINUTES.toNanos(3) : 0;
+                    monotonicOffsetNanos += method.getName().equals("schedule") ? TimeUnit.MINUTES.toNanos(3) : 0;
                     return method.invoke(home.machine(), arguments);
                 });
         CompletableFuture<Object> answer = Retry.until(
@@ -153,7 +153,7 @@ class ProcedureClientTest extends TestNodes {
     }
 
     @Test
-    void lockIsNotGrantedByALateResponse() {
+    void retriedScriptThatSetATtlReportsAnUnknownOutcome() {
         NamespacedKey lock = key("lock");
         Call takes = count(lock, new SetExpiry(lock, Command.in(3_600_000), SetExpiry.When.ALWAYS));
         CompletionException failure =

@@ -68,7 +68,7 @@ class RemoteShardTest {
 
     /** The peer would close the connection, which all other requests share. */
     @Test
-    void oversizedReadsAreNotForwarded() throws IOException {
+    void oversizedReadTransactionIsRejectedInsteadOfForwarded() throws IOException {
         Command read = new Command.Get(NamespacedKey.of(Namespace.DEFAULT, new byte[NamespacedKey.MAX_LENGTH]));
         ServiceTransaction reads = new ServiceTransaction(Collections.nCopies(70, read), List.of(), false, null);
         RemoteShard shard = shard(List::of);
@@ -81,14 +81,14 @@ class RemoteShardTest {
     }
 
     @Test
-    void learnersDoNotCountAsConfirmations() throws IOException {
+    void learnersDoNotCountAsWriteAcknowledgements() throws IOException {
         List<Endpoint> nodes = new ArrayList<>(Collections.nCopies(4, new Endpoint("127.0.0.1", 1)));
         assertEquals(2, shard(() -> nodes).confirmed(3, 10).join());
     }
 
-    /** This is how a node responds that no longer has the replica. */
+    /** A node that no longer has the replica sends an empty response. */
     @Test
-    void emptyResponseIsNotAConfirmation() throws IOException {
+    void emptyResponseDoesNotCountAsAWriteAcknowledgement() throws IOException {
         leader = new PeerId("127.0.0.1", NetworkTest.freePort());
         PeerServer listener = new PeerServer(network, leader.getEndpoint());
         listener.registerProcessor(new RpcProcessor<BytesValue>() {
@@ -109,10 +109,10 @@ class RemoteShardTest {
     }
 
     @Test
-    void outOfMemoryFailsTheRead() throws IOException {
-        AtomicInteger looks = new AtomicInteger();
+    void outOfMemoryDuringARetryFailsTheRemoteRead() throws IOException {
+        AtomicInteger lookups = new AtomicInteger();
         RemoteShard shard = shard(() -> {
-            if (looks.incrementAndGet() > 1) {
+            if (lookups.incrementAndGet() > 1) {
                 throw new OutOfMemoryError();
             }
             return List.of();
@@ -126,7 +126,7 @@ class RemoteShardTest {
 
     /** Otherwise the client would wait forever. */
     @Test
-    void outOfMemoryWhileDecodingFailsTheRequest() {
+    void outOfMemoryWhileDecodingAResponseFailsTheRequest() {
         RemoteShard.Decoder<String> greedy = in -> {
             throw new OutOfMemoryError();
         };

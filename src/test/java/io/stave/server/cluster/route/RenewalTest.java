@@ -48,7 +48,7 @@ class RenewalTest {
     }
 
     @Test
-    void onlyRelativeTtlsAreRenewed() {
+    void onlyAppliedWritesWithRelativeTtlsNeedRenewal() {
         assertNull(Renewal.of(of(put(1, Value.NEVER), put(2, Command.KEEP_EXPIRY), put(3, 1 << 30)), done(3)));
         Result refused = Result.received(Status.NOT_DONE, null, 0, 0);
         assertNull(Renewal.of(of(put(1, SECOND)), new Outcome(true, -1, List.of(refused))));
@@ -56,7 +56,7 @@ class RenewalTest {
     }
 
     @Test
-    void unchangedKeysAreRenewedWithTheirLastTtl() {
+    void ttlRenewalUsesEachKeysLastTtlAndRequiresItUnchanged() {
         SetExpiry change = new SetExpiry(key(3), MINUTE, SetExpiry.When.HAS_NONE);
         Renewal renewal = Renewal.of(of(put(1, SECOND), put(2, Value.NEVER), put(1, MINUTE), change), done(4));
         assertNotNull(renewal);
@@ -94,7 +94,7 @@ class RenewalTest {
     }
 
     @Test
-    void supersededKeyIsSkippedAndTheOthersAreRenewed() {
+    void ttlRenewalSkipsKeysThatWereOverwrittenOrDeleted() {
         Renewal both = Renewal.of(of(put(1, MINUTE), put(2, MINUTE)), done(2));
         Renewal second = both.withoutSuperseded(changed(0), 300);
         assertEquals(
@@ -103,11 +103,11 @@ class RenewalTest {
         Outcome whole = second.outcome(List.of(Result.received(Status.DONE, null, 0, 9)));
         assertEquals(
                 List.of(1L, 9L), whole.results().stream().map(Result::version).toList());
-        assertTrue(second.withoutSuperseded(absent(0), 300).isEmpty(), "it was deleted");
+        assertTrue(second.withoutSuperseded(absent(0), 300).isEmpty(), "the key was deleted");
     }
 
     @Test
-    void lockThatMayHaveExpiredIsNotAcknowledged() {
+    void lockThatMayHaveExpiredBeforeItsRenewalIsNotAcknowledged() {
         Renewal lock = Renewal.of(of(new Put(key(1), new byte[1], null, SECOND, Condition.ABSENT, false)), done(1));
         assertTrue(lock.withoutSuperseded(changed(0), 900).isEmpty());
         assertNull(lock.withoutSuperseded(changed(0), 1_000));
@@ -115,7 +115,7 @@ class RenewalTest {
     }
 
     @Test
-    void overwrittenPlainPutIsAcknowledgedAfterItsTtl() {
+    void overwrittenUnconditionalPutIsAcknowledgedEvenAfterItsTtl() {
         Renewal plain = Renewal.of(of(put(1, SECOND)), done(1));
         assertTrue(plain.withoutSuperseded(changed(0), 5_000).isEmpty());
         assertNull(plain.withoutSuperseded(absent(0), 5_000));

@@ -29,9 +29,9 @@ class ShardViewTest {
     private static final PeerId D = new PeerId("10.0.0.4", 7380, 4);
     private static final Part MAPPED = new Part(2, Slots.ALL, List.of(A, B, C), List.of(), 0, 0, 0);
 
-    private final Map<Endpoint, List<ShardState>> said = new HashMap<>();
+    private final Map<Endpoint, List<ShardState>> reports = new HashMap<>();
 
-    private void says(PeerId replica, boolean leads, PeerId... group) {
+    private void report(PeerId replica, boolean leads, PeerId... group) {
         ShardState state = new ShardState(
                 2,
                 replica,
@@ -49,70 +49,70 @@ class ShardViewTest {
                 new Result(0, ""),
                 0,
                 true);
-        said.put(replica.getEndpoint(), List.of(state));
+        reports.put(replica.getEndpoint(), List.of(state));
     }
 
     private ShardInfo shard() {
-        return new ShardView(List.of(), List.of(), said).describe(MAPPED, null);
+        return new ShardView(List.of(), List.of(), reports).describe(MAPPED, null);
     }
 
     @Test
     void movedReplicaIsShownAtItsNewNode() {
-        says(A, false, A, B, D);
-        says(B, false, A, B, D);
-        says(D, true, A, B, D);
+        report(A, false, A, B, D);
+        report(B, false, A, B, D);
+        report(D, true, A, B, D);
         assertEquals(List.of("10.0.0.4:7380", "10.0.0.1:7380", "10.0.0.2:7380"), shard().nodes());
     }
 
     /** Otherwise an operator might stop another node and lose the majority. */
     @Test
-    void nodeThatLostItsDiskIsNotCounted() {
-        says(A, true, A, B, C);
-        says(B, false, A, B, C);
-        said.put(C.getEndpoint(), List.of());
+    void nodeThatLostItsDiskIsNotCountedAsAReplica() {
+        report(A, true, A, B, C);
+        report(B, false, A, B, C);
+        reports.put(C.getEndpoint(), List.of());
         assertEquals(List.of("10.0.0.1:7380", "10.0.0.2:7380"), shard().nodes());
         assertEquals(2, shard().voters());
     }
 
     @Test
-    void shardWithALostLeaderIsLeaderless() {
-        says(A, false, A, B, C);
+    void shardWhoseLeaderIsDownIsReportedAsLeaderless() {
+        report(A, false, A, B, C);
         assertFalse(shard().isLed());
-        assertEquals(3, shard().voters(), "who does not answer is a member still");
+        assertEquals(3, shard().voters(), "an unreachable node is still a member");
     }
 
     private boolean isLost(PeerId... nodes) {
-        ShardView view = new ShardView(List.of(), List.of(), said);
+        ShardView view = new ShardView(List.of(), List.of(), reports);
         Set<Endpoint> others = Stream.of(nodes).map(PeerId::getEndpoint).collect(Collectors.toSet());
-        return view.hasLostQuorum(MAPPED, said.get(A.getEndpoint()).get(0), others);
+        return view.hasLostQuorum(MAPPED, reports.get(A.getEndpoint()).get(0), others);
     }
 
-    /** Otherwise one replica would recover alone and lose what the others have acknowledged. */
+    /** Otherwise one replica would recover alone and lose writes that its peers have acknowledged. */
     @Test
-    void shardWaitsForNodesThatMayReturn() {
-        says(A, false, A, B, C);
+    void shardQuorumIsNotConsideredLostWhileNodesMayReturn() {
+        report(A, false, A, B, C);
         assertTrue(isLost(A));
-        assertFalse(isLost(A, B), "it belongs to the cluster, and is only down");
+        assertFalse(isLost(A, B), "the node is down but still a member");
         ShardState opening = new ShardState(
                 2, B, false, 0, List.of(), List.of(), new LogId(), 0, 0, 0, 0, "", false, new Result(0, ""), 0, true);
-        said.put(B.getEndpoint(), List.of(opening));
-        assertFalse(isLost(A), "its replica is being opened");
-        said.put(B.getEndpoint(), List.of());
-        assertTrue(isLost(A, B), "it has come back without its data");
+        reports.put(B.getEndpoint(), List.of(opening));
+        assertFalse(isLost(A), "the node is opening its replica");
+        reports.put(B.getEndpoint(), List.of());
+        assertTrue(isLost(A, B), "the node has returned without its data");
     }
 
     @Test
     void mostUpToDateReplicaIsChosenForRecovery() {
-        said.put(A.getEndpoint(), List.of(left(A, 7, 3)));
-        said.put(B.getEndpoint(), List.of(left(B, 9, 2)));
-        said.put(C.getEndpoint(), List.of(left(C, 8, 3)));
-        said.put(D.getEndpoint(), List.of(left(D, 0, 0)));
+        reports.put(A.getEndpoint(), List.of(survivor(A, 7, 3)));
+        reports.put(B.getEndpoint(), List.of(survivor(B, 9, 2)));
+        reports.put(C.getEndpoint(), List.of(survivor(C, 8, 3)));
+        reports.put(D.getEndpoint(), List.of(survivor(D, 0, 0)));
         assertEquals(List.of(C, A, B), names());
-        says(D, true, D);
-        assertEquals(List.of(), names(), "somebody leads");
+        report(D, true, D);
+        assertEquals(List.of(), names(), "the shard has a leader");
     }
 
-    private static ShardState left(PeerId replica, long index, long term) {
+    private static ShardState survivor(PeerId replica, long index, long term) {
         return new ShardState(
                 2,
                 replica,
@@ -133,12 +133,12 @@ class ShardViewTest {
     }
 
     private List<PeerId> names() {
-        return new ShardView(List.of(), List.of(), said)
+        return new ShardView(List.of(), List.of(), reports)
                 .survivors(2).stream().map(ShardState::name).toList();
     }
 
     @Test
-    void logTermShowsWhetherAGroupWasLedInThisEpoch() {
+    void raftTermShowsWhetherAGroupHadALeaderSinceQuorumRecovery() {
         assertTrue(GroupEpoch.isInOrAfter(1, new LogId(5, (1L << 32) + 1)));
         assertTrue(GroupEpoch.isInOrAfter(1, new LogId(5, 2L << 32)));
         assertFalse(GroupEpoch.isInOrAfter(1, new LogId(5, 77)));
@@ -147,7 +147,7 @@ class ShardViewTest {
     /** Otherwise a stale replica would recover alone while the leader's node is unreachable. */
     @Test
     void shardIsNotRecoveredWhileAReplicaHasALeader() {
-        says(A, false, A, B);
+        report(A, false, A, B);
         ShardState old = new ShardState(
                 2,
                 D,
@@ -165,18 +165,18 @@ class ShardViewTest {
                 new Result(0, ""),
                 0,
                 true);
-        said.put(D.getEndpoint(), List.of(old));
-        assertEquals(List.of(), new ShardView(List.of(), List.of(), said).survivors(2));
-        said.remove(A.getEndpoint());
-        assertEquals(List.of(old), new ShardView(List.of(), List.of(), said).survivors(2));
+        reports.put(D.getEndpoint(), List.of(old));
+        assertEquals(List.of(), new ShardView(List.of(), List.of(), reports).survivors(2));
+        reports.remove(A.getEndpoint());
+        assertEquals(List.of(old), new ShardView(List.of(), List.of(), reports).survivors(2));
     }
 
     /** Otherwise a new shard would wait for it for minutes. */
     @Test
-    void damagedReplicaIsNotRecreated() {
+    void corruptReplicaIsNotRecreatedFromTheParentShard() {
         Part made = new Part(2, Slots.ALL, List.of(A, B), List.of(), 0, 0, 1);
-        said.put(A.getEndpoint(), List.of());
-        assertTrue(new ShardView(List.of(A, B), List.of(), said).canBeCreatedFromParent(A, made));
+        reports.put(A.getEndpoint(), List.of());
+        assertTrue(new ShardView(List.of(A, B), List.of(), reports).canBeCreatedFromParent(A, made));
         ShardState damaged = new ShardState(
                 2,
                 A,
@@ -194,7 +194,7 @@ class ShardViewTest {
                 new Result(0, ""),
                 0,
                 true);
-        said.put(A.getEndpoint(), List.of(damaged));
-        assertFalse(new ShardView(List.of(A, B), List.of(), said).canBeCreatedFromParent(A, made));
+        reports.put(A.getEndpoint(), List.of(damaged));
+        assertFalse(new ShardView(List.of(A, B), List.of(), reports).canBeCreatedFromParent(A, made));
     }
 }

@@ -114,28 +114,28 @@ final class Clients {
         NamespacedKey day = key(part + "day" + random.nextInt(2));
         long then = Cluster.EPOCH_MILLIS + world.millis() + 500 + random.nextInt(10_000);
         switch (random.nextInt(32)) {
-            case 0 -> once(node, part, new Put(key, name));
-            case 1 -> once(node, part, new Put(key, name, null, Value.NEVER, condition(key, random), true));
-            case 2 -> once(node, part, new Delete(key, condition(key, random), random.nextBoolean()));
-            case 3 -> once(node, part, new Add(counter, 1));
-            case 4, 5 -> again(node, part, List.of(new Add(counter, 1)), random);
-            case 6 -> once(node, part, new Put(one, name), new Put(other, name));
-            case 7 -> again(node, part, List.of(new Put(one, name), new Put(other, name)), random);
-            case 8 -> once(node, part, new Put(key, name, null, lifetime, Condition.NONE, false));
-            case 9 -> once(node, part, new SetExpiry(key, lifetime, SetExpiry.When.ALWAYS));
-            case 10 -> once(node, part, new Append(key(part + "list"), (count + ",").getBytes(US_ASCII)));
-            case 11 -> once(node, part, new Copy(key, key(part + "key3"), true, random.nextBoolean()));
+            case 0 -> sendOnce(node, part, new Put(key, name));
+            case 1 -> sendOnce(node, part, new Put(key, name, null, Value.NEVER, condition(key, random), true));
+            case 2 -> sendOnce(node, part, new Delete(key, condition(key, random), random.nextBoolean()));
+            case 3 -> sendOnce(node, part, new Add(counter, 1));
+            case 4, 5 -> sendIdempotent(node, part, List.of(new Add(counter, 1)), random);
+            case 6 -> sendOnce(node, part, new Put(one, name), new Put(other, name));
+            case 7 -> sendIdempotent(node, part, List.of(new Put(one, name), new Put(other, name)), random);
+            case 8 -> sendOnce(node, part, new Put(key, name, null, lifetime, Condition.NONE, false));
+            case 9 -> sendOnce(node, part, new SetExpiry(key, lifetime, SetExpiry.When.ALWAYS));
+            case 10 -> sendOnce(node, part, new Append(key(part + "list"), (count + ",").getBytes(US_ASCII)));
+            case 11 -> sendOnce(node, part, new Copy(key, key(part + "key3"), true, random.nextBoolean()));
             case 12, 13 -> lock(node, part, random);
-            case 14, 15, 18 -> loose(node, loose, 1 + random.nextInt(3));
+            case 14, 15, 18 -> writeAtOne(node, loose, 1 + random.nextInt(3));
             case 19 -> send(node, ServiceTransaction.of(new Put(loose, name)), count, unused -> {});
-            case 20 -> again(node, List.of(new Delete(loose)), List.of(), random);
-            case 21, 22 -> once(node, part, new Put(day, name, null, then, Condition.NONE, false));
-            case 23, 24 -> readHere(node, one, other);
-            case 25, 26 -> readLoose(node, loose);
+            case 20 -> sendIdempotent(node, List.of(new Delete(loose)), List.of(), random);
+            case 21, 22 -> sendOnce(node, part, new Put(day, name, null, then, Condition.NONE, false));
+            case 23, 24 -> readLocal(node, one, other);
+            case 25, 26 -> readWithHandOffs(node, loose);
             case 27 -> list(node);
-            case 28 -> everywhere(node, part, new Put(key, name));
+            case 28 -> writeAtAll(node, part, new Put(key, name));
             case 29 -> read(node, new Get(day));
-            case 16 -> once(node, part, new Put(loose, name, null, Value.NEVER, condition(loose, random), false));
+            case 16 -> sendOnce(node, part, new Put(loose, name, null, Value.NEVER, condition(loose, random), false));
             case 17 -> read(node, new Get(one), new Get(other));
             default -> read(node, new Get(key));
         }
@@ -179,7 +179,7 @@ final class Clients {
         return Integer.parseInt(new String(put.value(), US_ASCII));
     }
 
-    private void once(int node, String part, Command... commands) {
+    private void sendOnce(int node, String part, Command... commands) {
         send(
                 node,
                 new ServiceTransaction(List.of(commands), List.of(mark(part, count)), true, null),
@@ -188,39 +188,39 @@ final class Clients {
     }
 
     /** Sends an idempotent request. */
-    private void again(int node, String part, List<Command> commands, Random random) {
-        again(node, commands, List.of(mark(part, count)), random);
+    private void sendIdempotent(int node, String part, List<Command> commands, Random random) {
+        sendIdempotent(node, commands, List.of(mark(part, count)), random);
     }
 
-    private void again(int node, List<Command> commands, List<Requirement> requirements, Random random) {
+    private void sendIdempotent(int node, List<Command> commands, List<Requirement> requirements, Random random) {
         Idempotency name =
                 new Idempotency(Namespace.DEFAULT, Integer.toString(count).getBytes(US_ASCII), new byte[32]);
         ServiceTransaction transaction = new ServiceTransaction(commands, requirements, true, name);
         int number = count;
-        again(node, transaction, number, MAX_ATTEMPTS);
+        sendIdempotent(node, transaction, number, MAX_ATTEMPTS);
         if (random.nextInt(3) == 0) { // Send a duplicate, either concurrently or much later.
             long millis = random.nextBoolean() ? 0 : random.nextInt(8_000);
             world.after(
                     TimeUnit.MILLISECONDS.toNanos(millis),
-                    () -> again((node + 1) % cluster.members.size(), transaction, number, 1));
+                    () -> sendIdempotent((node + 1) % cluster.members.size(), transaction, number, 1));
         }
     }
 
-    private void again(int node, ServiceTransaction transaction, int number, int tries) {
+    private void sendIdempotent(int node, ServiceTransaction transaction, int number, int tries) {
         send(node, transaction, number, request -> {
             if (request.failure != null && tries > 1) {
-                again((node + 1) % cluster.members.size(), transaction, number, tries - 1);
+                sendIdempotent((node + 1) % cluster.members.size(), transaction, number, tries - 1);
             }
         });
     }
 
     /** Writes a key {@code times} times in sequence, without requiring a quorum. */
-    private void loose(int node, NamespacedKey key, int times) {
+    private void writeAtOne(int node, NamespacedKey key, int times) {
         Command write = new Put(key, Integer.toString(count).getBytes(US_ASCII));
         send(node, ServiceTransaction.of(write), Consistency.ONE, count, request -> {
             if (times > 1) {
                 count++;
-                loose(node, key, times - 1);
+                writeAtOne(node, key, times - 1);
             }
         });
     }
@@ -230,14 +230,14 @@ final class Clients {
     }
 
     /** Reads a node's local data, however stale. */
-    private void readHere(int node, NamespacedKey... keys) {
+    private void readLocal(int node, NamespacedKey... keys) {
         ServiceTransaction reads =
                 new ServiceTransaction(Stream.of(keys).<Command>map(Get::new).toList(), List.of(), false, null);
         send(node, reads, Consistency.ONE, count, unused -> {});
     }
 
     /** Reads a node's local data, including its own hand-offs. */
-    private void readLoose(int node, NamespacedKey key) {
+    private void readWithHandOffs(int node, NamespacedKey key) {
         Process process = cluster.process(node);
         if (process != null) {
             ServiceTransaction read = ServiceTransaction.of(new Get(key));
@@ -248,7 +248,7 @@ final class Clients {
     }
 
     /** Writes at a consistency level that requires all replicas. */
-    private void everywhere(int node, String part, Command command) {
+    private void writeAtAll(int node, String part, Command command) {
         ServiceTransaction transaction =
                 new ServiceTransaction(List.of(command), List.of(mark(part, count)), true, null);
         send(node, transaction, Consistency.ALL, count, request -> {
@@ -291,7 +291,7 @@ final class Clients {
                     for (var item : page.items()) {
                         if (last != null && Arrays.compareUnsigned(last, item.key()) >= 0) {
                             world.after(0, () -> {
-                                throw new Violation("a list has a key twice, or out of order");
+                                throw new Violation("a listing has duplicate or unordered keys");
                             });
                         }
                         last = item.key();
@@ -348,7 +348,7 @@ final class Clients {
                 world.after(TimeUnit.MILLISECONDS.toNanos(kept), () -> {
                     hold.released = world.now();
                     count++;
-                    once(node, part, new Delete(lock, Condition.version(version), false));
+                    sendOnce(node, part, new Delete(lock, Condition.version(version), false));
                 });
             }
         });
@@ -398,7 +398,7 @@ final class Clients {
                 request.ended = world.now();
                 request.appliedAfter = process.applied(key);
                 request.lag = process.lag();
-                request.isAnsweredByNewcomer = world.now() - process.started < SETTLING;
+                request.nodeJustStarted = world.now() - process.started < SETTLING;
                 request.outcome = outcome;
                 request.failure = failure == null ? null : refusal(failure);
                 if (outcome != null) {
@@ -419,11 +419,11 @@ final class Clients {
         if (cause instanceof ServiceException known) {
             return known;
         }
-        throw new Violation("a client is told " + cause);
+        throw new Violation("a client got an unexpected exception: " + cause);
     }
 
     /** Whether the client was told that the request was not executed. */
-    static boolean isUndone(Request request) {
+    static boolean wasNotExecuted(Request request) {
         return request.failure != null && request.failure.reason() != Reason.OUTCOME_UNKNOWN;
     }
 }

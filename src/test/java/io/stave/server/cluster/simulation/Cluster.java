@@ -51,7 +51,7 @@ final class Cluster {
     private static final int MAX_GROUPS = 4;
 
     /** The initial state of every node. */
-    private static final Snapshot INITIAL_SNAPSHOT = found();
+    private static final Snapshot INITIAL_SNAPSHOT = createInitialSnapshot();
 
     private record Route(PeerId from, PeerId to) {}
 
@@ -59,7 +59,7 @@ final class Cluster {
 
     final World world;
     final List<PeerId> members = new ArrayList<>();
-    private final List<SimulatedHost> computers = new ArrayList<>();
+    private final List<SimulatedHost> hosts = new ArrayList<>();
     /** The number of active cuts on each route. */
     private final Map<Route, Integer> cut = new HashMap<>();
 
@@ -81,31 +81,31 @@ final class Cluster {
     private ShardMap map = ShardMap.UNSHARDED;
 
     /** Whether a split is in progress. */
-    private boolean isDividing;
+    private boolean isSplitting;
 
     /** The minimum message latency. */
-    private final int wayMillis;
+    private final int latencyMillis;
 
     /** The maximum additional latency. */
     int slowestMillis = 2;
 
-    Cluster(World world, int nodes, int wayMillis) {
+    Cluster(World world, int nodes, int latencyMillis) {
         this.world = world;
-        this.wayMillis = wayMillis;
+        this.latencyMillis = latencyMillis;
         logs.put(GroupContext.HOME, new GroupLog(INITIAL_SNAPSHOT, null));
         groups.put(GroupContext.HOME, members);
         for (int i = 0; i < nodes; i++) {
             members.add(new PeerId("10.0.0." + (i + 1), 7380));
-            SimulatedHost computer = new SimulatedHost(world);
-            computer.files.put(GroupContext.HOME, new Files(members, INITIAL_SNAPSHOT));
-            computers.add(computer);
+            SimulatedHost simulatedHost = new SimulatedHost(world);
+            simulatedHost.files.put(GroupContext.HOME, new Files(members, INITIAL_SNAPSHOT));
+            hosts.add(simulatedHost);
         }
         for (int i = 0; i < nodes; i++) {
             start(i);
         }
     }
 
-    private static Snapshot found() {
+    private static Snapshot createInitialSnapshot() {
         SimulatedDirectory data = new SimulatedDirectory();
         byte[] entry = TransactionCodec.encode(new ServiceTransaction(List.of(), List.of(), false, null));
         TransactionCodec.stamp(entry, EPOCH_MILLIS);
@@ -124,16 +124,16 @@ final class Cluster {
         return logs;
     }
 
-    SimulatedHost computer(int node) {
-        return computers.get(node);
+    SimulatedHost simulatedHost(int node) {
+        return hosts.get(node);
     }
 
     // ---- processes
 
     void start(int node) {
-        if (computer(node).process() == null) {
-            computer(node).files.values().forEach(files -> files.data.heal()); // An operator would just retry.
-            var unused = new Process(this, computer(node), members.get(node));
+        if (simulatedHost(node).process() == null) {
+            simulatedHost(node).files.values().forEach(files -> files.data.heal()); // An operator would just retry.
+            var unused = new Process(this, simulatedHost(node), members.get(node));
         }
     }
 
@@ -144,7 +144,7 @@ final class Cluster {
 
     @Nullable
     Process process(int node) {
-        return computer(node).process();
+        return simulatedHost(node).process();
     }
 
     private int index(Endpoint at) {
@@ -166,8 +166,8 @@ final class Cluster {
         if (process == null) {
             return;
         }
-        SimulatedHost computer = computer(node);
-        computer.files.forEach((group, files) -> {
+        SimulatedHost simulatedHost = simulatedHost(node);
+        simulatedHost.files.forEach((group, files) -> {
             files.data.heal();
             files.data = files.data.crash(power ? CrashState.random(world.random.nextLong()) : CrashState.everything());
             try {
@@ -178,11 +178,11 @@ final class Cluster {
                 // Its disk rejects all writes.
             }
         });
-        computer.handOffs =
-                computer.handOffs.crash(power ? CrashState.random(world.random.nextLong()) : CrashState.everything());
+        simulatedHost.handOffs = simulatedHost.handOffs.crash(
+                power ? CrashState.random(world.random.nextLong()) : CrashState.everything());
         process.end();
         if (power) {
-            computer.reboot();
+            simulatedHost.reboot();
         }
     }
 
@@ -199,23 +199,23 @@ final class Cluster {
      */
     boolean loseDisk(int node) {
         PeerId place = members.get(node);
-        SimulatedHost computer = computer(node);
+        SimulatedHost simulatedHost = simulatedHost(node);
         Map<Integer, Files> next = new TreeMap<>();
-        for (int group : computer.files.keySet()) {
+        for (int group : simulatedHost.files.keySet()) {
             Process leader = members(group).stream()
                     .map(member -> process(member.getEndpoint()))
                     .filter(one ->
-                            one != null && one.has(group) && one.engine(group).isLeader())
-                    .max(Comparator.comparingLong(one -> one.engine(group).term()))
+                            one != null && one.has(group) && one.raft(group).isLeader())
+                    .max(Comparator.comparingLong(one -> one.raft(group).term()))
                     .orElse(null);
-            if (isDividing || leader == null || leader.place.equals(place)) {
+            if (isSplitting || leader == null || leader.place.equals(place)) {
                 return false;
             }
-            if (leader.engine(group).isBusy()) {
+            if (leader.raft(group).isBusy()) {
                 return false; // The latest entries may depend on this disk for their majority.
             }
-            Files empty = new Files(members(group), leader.engine(group).snapshotNow());
-            empty.log.term = computers.stream()
+            Files empty = new Files(members(group), leader.raft(group).snapshotNow());
+            empty.log.term = hosts.stream()
                     .map(one -> one.files.get(group))
                     .filter(Objects::nonNull)
                     .mapToLong(files -> files.log.term)
@@ -226,7 +226,7 @@ final class Cluster {
         }
         end(node, false);
         lives.merge(place, 1, Integer::sum);
-        computer.loseDisk(next);
+        simulatedHost.loseDisk(next);
         lostDisks.add(new Lost(place, world.now()));
         return true;
     }
@@ -246,17 +246,17 @@ final class Cluster {
     /** Steps the wall clock on some nodes. */
     void setClocks(Set<Integer> nodes, long millis) {
         nodes.forEach(node -> {
-            computer(node).wrongMillis += millis;
-            computer(node).wasSet = true;
+            simulatedHost(node).clockErrorMillis += millis;
+            simulatedHost(node).wasSet = true;
         });
         long[] all =
-                computers.stream().mapToLong(one -> one.wrongMillis).sorted().toArray();
+                hosts.stream().mapToLong(one -> one.clockErrorMillis).sorted().toArray();
         wrong.put(world.now(), all[(all.length - 1) / 2]);
     }
 
     /** Whether a node's wall clock was ever stepped. */
     boolean wereClocksSet(PeerId place) {
-        return computer(index(place.getEndpoint())).wasSet;
+        return simulatedHost(index(place.getEndpoint())).wasSet;
     }
 
     /** Whether a majority of the clocks were correct throughout an interval. */
@@ -272,7 +272,7 @@ final class Cluster {
 
     /** Checks a write that was acknowledged as being on all replicas. */
     void requireEverywhere(NamespacedKey key, long version) {
-        if (isDividing) {
+        if (isSplitting) {
             return; // During a split, two groups assign versions.
         }
         int group = map.parts().stream()
@@ -281,9 +281,10 @@ final class Cluster {
                 .orElseThrow()
                 .number();
         for (PeerId member : members(group)) {
-            Files files = computer(index(member.getEndpoint())).files.get(group);
+            Files files = simulatedHost(index(member.getEndpoint())).files.get(group);
             if (files != null && files.log.last() < version) {
-                throw new Violation(member + " does not have entry " + version + ", which all are said to have");
+                throw new Violation(
+                        member + " does not have entry " + version + " although it was acknowledged by all replicas");
             }
         }
     }
@@ -294,16 +295,16 @@ final class Cluster {
     }
 
     /** Called for each replica of a new group. Returns the log that they share. */
-    GroupLog found(int group, int parent, Snapshot begin) {
+    GroupLog createGroup(int group, int parent, Snapshot begin) {
         return logs.computeIfAbsent(group, unused -> new GroupLog(begin, log(parent)));
     }
 
     /** Splits off the upper half of the largest group. */
-    void divide(int node) {
-        if (isDividing || map.parts().size() == MAX_GROUPS) {
+    void split(int node) {
+        if (isSplitting || map.parts().size() == MAX_GROUPS) {
             return;
         }
-        isDividing = true;
+        isSplitting = true;
         Part parent = map.parts().stream()
                 .max(Comparator.comparingInt(part -> part.slots().count()))
                 .orElseThrow();
@@ -320,26 +321,26 @@ final class Cluster {
                         .toList());
         List<String> names = members(made).stream().map(PeerId::toString).toList();
         map = map.withMinShards(MAX_GROUPS).beginSplit(parent.number(), given.from());
-        note(
+        saveMap(
                 node,
                 () -> change(node, parent.number(), new Command.Divide(made, given, names), () -> {
                     map = map.finishSplit(parent.number(), members(made), List.of());
-                    note(node, () -> forget(parent.number(), made));
+                    saveMap(node, () -> forget(parent.number(), made));
                 }));
     }
 
     /** Writes the shard map to the home group. */
-    private void note(int node, Runnable then) {
+    private void saveMap(int node, Runnable then) {
         change(node, GroupContext.HOME, new Command.Put(ShardMap.KEY, map.encode()), then);
     }
 
     /** Makes a parent forget its child once all child replicas exist. */
     private void forget(int parent, int made) {
         world.after(TimeUnit.SECONDS.toNanos(1), () -> {
-            if (computers.stream().filter(one -> one.files.containsKey(made)).count() < ShardMap.REPLICAS) {
+            if (hosts.stream().filter(one -> one.files.containsKey(made)).count() < ShardMap.REPLICAS) {
                 forget(parent, made);
             } else {
-                change(0, parent, new Command.Delete(ChildShard.key(made)), () -> isDividing = false);
+                change(0, parent, new Command.Delete(ChildShard.key(made)), () -> isSplitting = false);
             }
         });
     }
@@ -353,16 +354,16 @@ final class Cluster {
             again.run();
             return;
         }
-        boolean[] isAnswered = new boolean[1];
+        boolean[] completed = new boolean[1];
         var unused = process.execute(group, ServiceTransaction.of(command)).whenComplete((outcome, failure) -> {
-            if (!isAnswered[0]) {
-                isAnswered[0] = true;
+            if (!completed[0]) {
+                completed[0] = true;
                 (failure == null ? then : again).run();
             }
         });
         world.after(TimeUnit.SECONDS.toNanos(12), () -> {
-            if (!isAnswered[0]) { // the node has died
-                isAnswered[0] = true;
+            if (!completed[0]) { // the node has died
+                completed[0] = true;
                 again.run();
             }
         });
@@ -401,7 +402,7 @@ final class Cluster {
     }
 
     private long way() {
-        return TimeUnit.MILLISECONDS.toNanos(wayMillis) + world.delay(50, 1_000 * slowestMillis);
+        return TimeUnit.MILLISECONDS.toNanos(latencyMillis) + world.delay(50, 1_000 * slowestMillis);
     }
 
     /** Sends a message that may be lost; its sender retries. */
@@ -419,15 +420,15 @@ final class Cluster {
     }
 
     /** Delivers a message over a connection, which retains it while the network is down. */
-    void bring(Process from, Process to, Runnable action) {
-        world.after(way(), () -> bring(new Route(from.place, to.place), to, action, KEPT_MILLIS / RETRY_MILLIS));
+    void deliver(Process from, Process to, Runnable action) {
+        world.after(way(), () -> deliver(new Route(from.place, to.place), to, action, KEPT_MILLIS / RETRY_MILLIS));
     }
 
-    private void bring(Route way, Process to, Runnable action, int tries) {
+    private void deliver(Route way, Process to, Runnable action, int tries) {
         if (!cut.containsKey(way)) {
             to.after(0, action);
         } else if (tries > 0) {
-            world.after(TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS), () -> bring(way, to, action, tries - 1));
+            world.after(TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS), () -> deliver(way, to, action, tries - 1));
         }
     }
 }

@@ -16,18 +16,18 @@ class ClusterSimulationTest {
     }
 
     @Test
-    void guaranteesHoldUnderRandomFaults() {
+    void consistencyGuaranteesHoldUnderSimulatedRandomFaults() {
         long first = Long.getLong("stave.simulation.seed", 1);
         int count = Integer.getInteger("stave.simulation.schedules", TestDepth.of(250, 400, 200_000));
         for (long seed = first; seed < first + count; seed++) {
             Schedule schedule = Schedule.of(seed);
             Throwable failure = Simulation.run(schedule);
             if (failure != null) {
-                Schedule least = Simulation.shorten(schedule, failure);
-                Throwable left = Simulation.run(least);
+                Schedule minimal = Simulation.shorten(schedule, failure);
+                Throwable left = Simulation.run(minimal);
                 fail(
-                        "-Dstave.simulation.seed=" + seed + " -Dstave.simulation.schedules=1 breaks a promise with "
-                                + schedule.nodes() + " nodes and these steps: " + least.steps(),
+                        "-Dstave.simulation.seed=" + seed + " -Dstave.simulation.schedules=1 violates a guarantee with "
+                                + schedule.nodes() + " nodes and these steps: " + minimal.steps(),
                         left);
             }
         }

@@ -51,7 +51,7 @@ final class GroupLog {
             entries.add(entry);
             times.add(now);
         } else if (index > last() || entry(index) != entry) {
-            throw new AssertionError("the simulated engine has committed another entry " + index);
+            throw new AssertionError("simulated Raft committed a conflicting entry at index " + index);
         }
     }
 

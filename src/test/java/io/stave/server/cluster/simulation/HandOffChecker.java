@@ -92,7 +92,7 @@ final class HandOffChecker {
             long known = entry.group() == history.groups.get(0) ? request.appliedBefore : 0;
             if (before.stream()
                     .noneMatch(write -> write.entry.index() > known || write.entry.group() != entry.group())) {
-                throw new Violation("a write that a node took alone gives way to nothing new, but "
+                throw new Violation("a hand-off was rejected although no newer write exists; result "
                         + entry.answer().get().result().number() + " at entry " + entry.index() + ": " + request + " "
                         + handOff + " " + known);
             }
@@ -102,7 +102,7 @@ final class HandOffChecker {
             // The clocks of two isolated nodes are not comparable.
             boolean isComparable = write.place == null || write.place.equals(request.place);
             if (isComparable && write.time > request.ended + MAX_SKEW_NANOS) {
-                throw new Violation("a write that a node took alone has replaced one that came "
+                throw new Violation("a hand-off overwrote a write made "
                         + (write.time - request.ended) / 1_000_000 + " ms later, at entry "
                         + write.entry.index() + " of "
                         + write.entry.transaction().commands().get(0) + ": " + request + " " + handOff);
@@ -110,8 +110,8 @@ final class HandOffChecker {
         }
         Value found = entry.group().value(handOff.key(), entry.index() - 1);
         if (found != null && found.isConditional() && isUnknown(found, entry.group(), request)) {
-            throw new Violation("a write that a node took alone has replaced entry " + found.version()
-                    + ", which was put under a condition: " + request);
+            throw new Violation(
+                    "a hand-off overwrote entry " + found.version() + ", which was a conditional write: " + request);
         }
         add(handOff.key(), new Write(entry, request.ended - COPYING, request.place));
     }
@@ -139,7 +139,7 @@ final class HandOffChecker {
                 ? cluster.hasLostDisk(request.begun)
                 : cluster.hasLostDisk(request.place, request.begun);
         if (!seen.contains(request.number) && !isReplaced && !isLost) {
-            throw new Violation("a write that a node took alone is lost: " + request);
+            throw new Violation("a hand-off was lost: " + request);
         }
     }
 }

@@ -67,7 +67,7 @@ final class History {
 
         private void add(long time) {
             if (!times.isEmpty() && time < times.get(times.size() - 1)) {
-                throw new Violation("the time of a log goes back, and keys come back that had expired");
+                throw new Violation("log time went backwards, which would revive expired keys");
             }
             times.add(time);
         }
@@ -189,7 +189,7 @@ final class History {
         Value value = replica.get(counter);
         long sum = value == null ? 0 : Long.parseLong(new String(value.bytes(), US_ASCII));
         if (sum != expected) {
-            throw new Violation("a counter is at " + sum + " after " + expected + " additions");
+            throw new Violation("a counter has the value " + sum + " after " + expected + " additions");
         }
     }
 }

@@ -74,7 +74,7 @@ final class Process {
 
     private static final Path NOWHERE = Path.of("simulated");
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
-    private static final int ASKED_MILLIS = 5_000;
+    private static final int REQUEST_TIMEOUT_MILLIS = 5_000;
 
     /** How long a peer's report stays valid. */
     private static final long REPORT_TTL_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -85,18 +85,18 @@ final class Process {
     private record Lead(int group, long term, long logTime, long applied) {}
 
     /** A peer's latest report and when it was requested. */
-    private record PeerReport(Report report, long asked) {}
+    private record PeerReport(Report report, long requestedAt) {}
 
     /** A replica. Its Raft node is restarted after a disk failure. */
     private final class Part {
         private final LocalShard shard;
-        private @Nullable SimulatedRaft engine;
+        private @Nullable SimulatedRaft raft;
         private @Nullable Replica replica;
 
         Part(int number) {
-            Files files = computer.files.get(number);
-            GroupContext context = GroupContext.of(number, NOWHERE, self, node, () -> divided(number));
-            RaftMember.Starter starter = (unused, log, listener, takesPart) -> {
+            Files files = simulatedHost.files.get(number);
+            GroupContext context = GroupContext.of(number, NOWHERE, self, node, () -> onSplit(number));
+            RaftMember.Starter starter = (unused, log, listener, participates) -> {
                 SimulatedRaft starting = new SimulatedRaft(
                         number == GroupContext.HOME ? "data" : "shard-" + number,
                         place,
@@ -106,12 +106,12 @@ final class Process {
                 if (replica != null) {
                     files.data = files.data.crash(CrashState.everything()); // Its disk has failed.
                 }
-                computer.failsToCopy = false; // Starts never fail in the simulation.
+                simulatedHost.failsToCopy = false; // Starts never fail in the simulation.
                 Replica opened = new Replica(options -> store(files.data, options), log, Runnable::run, Map.of());
                 ReplicaStateMachine applying = SimulatedMember.machine(context, opened, starting);
                 RaftMember member = SimulatedMember.of(context, opened, applying, starting, NO_LOG);
                 replica = opened;
-                engine = starting;
+                raft = starting;
                 starting.start(applying);
                 return member;
             };
@@ -132,7 +132,7 @@ final class Process {
     final Router router;
     final HandOffService handOffs;
     private final Cluster cluster;
-    private final SimulatedHost computer;
+    private final SimulatedHost simulatedHost;
     private final NodeContext node;
     private final SimulatedShards shards;
     private final TreeMap<Integer, Part> parts = new TreeMap<>();
@@ -142,29 +142,29 @@ final class Process {
     private final Map<Process, SimulatedLink> links = new HashMap<>();
 
     /** The callers waiting for a response from this node. They are notified if it dies. */
-    private final Set<Consumer<Throwable>> askers = new LinkedHashSet<>();
+    private final Set<Consumer<Throwable>> callers = new LinkedHashSet<>();
 
     private final Map<PeerId, PeerReport> heard = new HashMap<>();
 
     /** This node's RPC handlers, by name. */
     private final Map<String, Function<Struct, CompletableFuture<Struct>>> services = new HashMap<>();
 
-    Process(Cluster cluster, SimulatedHost computer, PeerId place) {
+    Process(Cluster cluster, SimulatedHost simulatedHost, PeerId place) {
         this.cluster = cluster;
-        this.computer = computer;
+        this.simulatedHost = simulatedHost;
         this.place = place;
         this.self = cluster.name(place);
         this.started = cluster.world.now();
-        computer.run(this);
-        NodeHost machine = computer.machine(this);
+        simulatedHost.run(this);
+        NodeHost machine = simulatedHost.machine(this);
         this.node = SimulatedMember.node(NOWHERE, machine);
         this.shards = new SimulatedShards(this::shard, this::remote);
         this.router = new Router(shards);
-        computer.files.keySet().forEach(this::open);
+        simulatedHost.files.keySet().forEach(this::open);
         shards.refresh();
-        parts.keySet().forEach(this::divided);
-        this.handOffs = new HandOffService(self, node, shards, new Neighbours(), router, () -> true);
-        after(cluster.world.delay(0, 1_000_000), this::look);
+        parts.keySet().forEach(this::onSplit);
+        this.handOffs = new HandOffService(self, node, shards, new Peers(), router, () -> true);
+        after(cluster.world.delay(0, 1_000_000), this::poll);
     }
 
     private @Nullable LocalShard shard(int number) {
@@ -188,7 +188,7 @@ final class Process {
     }
 
     void after(long nanos, Runnable action) {
-        computer.after(this, nanos, action);
+        simulatedHost.after(this, nanos, action);
     }
 
     // ---- replicas
@@ -198,10 +198,10 @@ final class Process {
         parts.put(number, new Part(number));
     }
 
-    private void divided(int parent) {
+    private void onSplit(int parent) {
         after(cluster.world.delay(100, 3_000_000), () -> {
-            if (!attempt(() -> makeOffspring(parent))) {
-                divided(parent);
+            if (!attempt(() -> createChildReplicas(parent))) {
+                onSplit(parent);
             }
         });
     }
@@ -217,24 +217,24 @@ final class Process {
     }
 
     /** Creates this node's replicas of a local parent's child shards. */
-    private void makeOffspring(int parent) {
+    private void createChildReplicas(int parent) {
         for (ChildShard made : replica(parent).offspring()) {
             int number = made.group();
-            if (!made.members().contains(place.toString()) || computer.files.containsKey(number)) {
+            if (!made.members().contains(place.toString()) || simulatedHost.files.containsKey(number)) {
                 continue;
             }
-            SimulatedDirectory copy = computer.files.get(parent).data.afterCrash(CrashState.everything());
+            SimulatedDirectory copy = simulatedHost.files.get(parent).data.afterCrash(CrashState.everything());
             InstantSource then = InstantSource.fixed(Instant.ofEpochMilli(made.time()));
             try (Stave store = store(copy, Options.defaults().clock(then))) {
                 ReplicaState.inherit(store, made);
             }
             Snapshot begin = new Snapshot(new LogId(made.index(), 1), copy);
-            GroupLog log = cluster.found(number, parent, begin);
-            computer.files.put(number, new Files(cluster.members(number), begin));
+            GroupLog log = cluster.createGroup(number, parent, begin);
+            simulatedHost.files.put(number, new Files(cluster.members(number), begin));
             open(number);
             log.compare(replica(number).digest());
-            if (engine(parent).isLeader()) {
-                engine(number).stand(false);
+            if (raft(parent).isLeader()) {
+                raft(number).startElection(false);
             }
         }
     }
@@ -248,16 +248,16 @@ final class Process {
     }
 
     /** The peers that keep copies of this node's hand-offs. */
-    private final class Neighbours implements HandOffPeers {
-        private @Nullable Report said(PeerId node) {
+    private final class Peers implements HandOffPeers {
+        private @Nullable Report latestReport(PeerId node) {
             PeerReport last = heard.get(node);
-            return last == null || computer.nanos() - last.asked > REPORT_TTL_NANOS ? null : last.report;
+            return last == null || simulatedHost.nanos() - last.requestedAt > REPORT_TTL_NANOS ? null : last.report;
         }
 
         @Override
         public List<Endpoint> responding() {
             return heard.keySet().stream()
-                    .filter(node -> said(node) != null)
+                    .filter(node -> latestReport(node) != null)
                     .map(PeerId::getEndpoint)
                     .sorted(Comparator.comparing(Endpoint::toString))
                     .toList();
@@ -265,8 +265,8 @@ final class Process {
 
         @Override
         public @Nullable Long settled(PeerId node) {
-            Report said = said(node);
-            return said == null ? null : said.settled;
+            Report reported = latestReport(node);
+            return reported == null ? null : reported.settled;
         }
 
         @Override
@@ -274,11 +274,11 @@ final class Process {
             CompletableFuture<Struct> answer = new CompletableFuture<>();
             Struct request =
                     fields.toBuilder().putFields("request", Fields.value(what)).build();
-            call(to, request, ASKED_MILLIS, (reply, failure) -> {
-                if (reply instanceof Struct said) {
-                    answer.complete(said);
+            call(to, request, REQUEST_TIMEOUT_MILLIS, (reply, failure) -> {
+                if (reply instanceof Struct reported) {
+                    answer.complete(reported);
                 } else {
-                    answer.completeExceptionally(new ServiceException(Reason.UNAVAILABLE, "no answer: " + failure));
+                    answer.completeExceptionally(new ServiceException(Reason.UNAVAILABLE, "no response: " + failure));
                 }
             });
             return answer;
@@ -321,8 +321,8 @@ final class Process {
         return parts.containsKey(number);
     }
 
-    SimulatedRaft engine(int number) {
-        return Objects.requireNonNull(parts.get(number).engine);
+    SimulatedRaft raft(int number) {
+        return Objects.requireNonNull(parts.get(number).raft);
     }
 
     Replica replica(int number) {
@@ -330,7 +330,7 @@ final class Process {
     }
 
     void snapshot(int number) {
-        engine(number).snapshot(replica(number)::skipTo);
+        raft(number).snapshot(replica(number)::skipTo);
     }
 
     /** The environment of one replica's Raft node. */
@@ -345,7 +345,7 @@ final class Process {
 
         @Override
         public long nanos() {
-            return computer.nanos();
+            return simulatedHost.nanos();
         }
 
         @Override
@@ -362,7 +362,7 @@ final class Process {
         public void send(PeerId to, Consumer<SimulatedRaft> message) {
             cluster.send(Process.this, to, other -> {
                 if (other.parts.containsKey(group)) {
-                    message.accept(other.engine(group));
+                    message.accept(other.raft(group));
                 }
             });
         }
@@ -383,7 +383,7 @@ final class Process {
         }
 
         @Override
-        public long patience() {
+        public long electionJitter() {
             return (long) (SECOND * cluster.world.random.nextDouble());
         }
 
@@ -394,8 +394,8 @@ final class Process {
 
         @Override
         public void exchange(SimulatedDirectory copy) {
-            if (computer.failsToCopy) {
-                computer.failsToCopy = false;
+            if (simulatedHost.failsToCopy) {
+                simulatedHost.failsToCopy = false;
                 throw new UncheckedIOException(new IOException("Input/output error"));
             }
             files.data = copy.afterCrash(CrashState.everything());
@@ -425,8 +425,8 @@ final class Process {
             return;
         }
         SimulatedLink link = link(other);
-        long asked = computer.nanos();
-        long until = link.until(request, millis, asked);
+        long requestedAt = simulatedHost.nanos();
+        long until = link.until(request, millis, requestedAt);
         boolean[] isOver = new boolean[1];
         PeerLink.Callback once = (answer, failure) -> {
             if (!isOver[0]) {
@@ -434,20 +434,25 @@ final class Process {
                 callback.accept(answer, failure);
             }
         };
-        after(TimeUnit.MILLISECONDS.toNanos(millis), () -> once.accept(null, new InvokeTimeoutException("no answer")));
+        after(
+                TimeUnit.MILLISECONDS.toNanos(millis),
+                () -> once.accept(null, new InvokeTimeoutException("no response")));
         Consumer<Throwable> ended = failure -> after(0, () -> once.accept(null, failure));
-        other.askers.add(ended);
-        cluster.bring(this, other, () -> {
-            if (until != 0 && other.computer.nanos() >= until) {
-                cluster.bring(other, this, () -> once.accept(null, SimulatedLink.undone("it came late")));
+        other.callers.add(ended);
+        cluster.deliver(this, other, () -> {
+            if (until != 0 && other.simulatedHost.nanos() >= until) {
+                cluster.deliver(
+                        other,
+                        this,
+                        () -> once.accept(null, SimulatedLink.undone("the request arrived after its deadline")));
                 return;
             }
-            var unused = other.answer(request).thenAccept(reply -> {
-                long there = other.computer.nanos();
-                other.askers.remove(ended);
-                cluster.bring(other, this, () -> {
+            var unused = other.handle(request).thenAccept(reply -> {
+                long there = other.simulatedHost.nanos();
+                other.callers.remove(ended);
+                cluster.deliver(other, this, () -> {
                     if (!isOver[0]) {
-                        link.answered(reply, asked, there, computer.nanos(), once);
+                        link.answered(reply, requestedAt, there, simulatedHost.nanos(), once);
                     }
                 });
             });
@@ -455,14 +460,15 @@ final class Process {
     }
 
     private SimulatedLink link(Process other) {
-        return links.computeIfAbsent(other, unused -> new SimulatedLink(computer.nanos(), other.computer.nanos()));
+        return links.computeIfAbsent(
+                other, unused -> new SimulatedLink(simulatedHost.nanos(), other.simulatedHost.nanos()));
     }
 
-    private CompletableFuture<Message> answer(Message request) {
+    private CompletableFuture<Message> handle(Message request) {
         CompletableFuture<Message> reply;
         try {
             reply = request instanceof Struct wanted
-                    ? services.get(Fields.text(wanted, "request")).apply(wanted).thenApply(said -> said)
+                    ? services.get(Fields.text(wanted, "request")).apply(wanted).thenApply(reported -> reported)
                     : new ShardService(home(), this::shard, null)
                             .reply(((BytesValue) request).getValue())
                             .thenApply(BytesValue::of);
@@ -473,18 +479,18 @@ final class Process {
     }
 
     /** The periodic work that every node does once per second. */
-    private void look() {
-        long now = computer.nanos();
+    private void poll() {
+        long now = simulatedHost.nanos();
         List<PeerId> members = cluster.members.stream().map(cluster::name).toList();
         heard.keySet().retainAll(members);
         for (PeerId peer : cluster.members) {
             if (!peer.equals(place)) {
                 cluster.send(this, peer, other -> {
-                    Report said = other.report();
-                    long there = other.computer.nanos();
+                    Report reported = other.report();
+                    long there = other.simulatedHost.nanos();
                     cluster.send(other, place, unused -> {
-                        link(other).heard(there, computer.nanos());
-                        heard(said, now);
+                        link(other).heard(there, simulatedHost.nanos());
+                        heard(reported, now);
                     });
                 });
             }
@@ -494,7 +500,8 @@ final class Process {
                 .onPeerReports(members.stream()
                         .filter(peer -> !peer.equals(self))
                         .map(heard::get)
-                        .mapToLong(last -> last == null || !last.report.isCalm ? Long.MAX_VALUE : now - last.asked)
+                        .mapToLong(
+                                last -> last == null || !last.report.isCalm ? Long.MAX_VALUE : now - last.requestedAt)
                         .max()
                         .orElse(0));
         shards.refresh();
@@ -502,7 +509,7 @@ final class Process {
         parts.values().forEach(part -> jobs.add(part.shard::tick));
         elsewhere.values().forEach(shard -> jobs.add(() -> SimulatedShards.watch(shard)));
         jobs.forEach(Process::attempt);
-        after(SECOND, this::look);
+        after(SECOND, this::poll);
     }
 
     private Report report() {
@@ -525,24 +532,28 @@ final class Process {
                 leads);
     }
 
-    private void heard(Report said, long asked) {
-        node.clock().recordSample(said.name, said.clock, TimeUnit.NANOSECONDS.toMillis(computer.nanos() - asked));
-        heard.put(said.name, new PeerReport(said, asked));
-        for (Lead lead : said.leads) {
+    private void heard(Report reported, long requestedAt) {
+        node.clock()
+                .recordSample(
+                        reported.name,
+                        reported.clock,
+                        TimeUnit.NANOSECONDS.toMillis(simulatedHost.nanos() - requestedAt));
+        heard.put(reported.name, new PeerReport(reported, requestedAt));
+        for (Lead lead : reported.leads) {
             Part part = parts.get(lead.group);
             if (part == null) {
-                leadership(lead.group).onLeaderElected(said.name, lead.term);
+                leadership(lead.group).onLeaderElected(reported.name, lead.term);
                 shards.heard(lead.group, lead.logTime, lead.applied);
             } else {
-                part.shard.context().leadership().onLeaderElected(said.name, lead.term);
-                part.shard.context().onLeaderTime(said.name, lead.logTime);
+                part.shard.context().leadership().onLeaderElected(reported.name, lead.term);
+                part.shard.context().onLeaderTime(reported.name, lead.logTime);
             }
         }
     }
 
     /** Ends the process, keeping its files. */
     void end() {
-        computer.run(null);
-        askers.forEach(asker -> asker.accept(new IOException("the connection was closed")));
+        simulatedHost.run(null);
+        callers.forEach(asker -> asker.accept(new IOException("the connection was closed")));
     }
 }

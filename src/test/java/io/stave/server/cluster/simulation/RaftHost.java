@@ -24,7 +24,7 @@ interface RaftHost {
     long delay();
 
     /** The amount added to this node's election timeout. */
-    long patience();
+    long electionJitter();
 
     /** The id by which the layers above Raft know a member. */
     PeerId name(PeerId member);

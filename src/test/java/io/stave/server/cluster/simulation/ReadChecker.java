@@ -54,7 +54,7 @@ final class ReadChecker {
                 continue;
             }
             if (!request.transaction.onlyReads()) {
-                checkTimeOfDay(request);
+                checkAbsoluteExpiry(request);
             } else if (request.consistency == Consistency.ONE) {
                 if (request.transaction.commands().size() > 1) {
                     checkAge(request);
@@ -79,7 +79,7 @@ final class ReadChecker {
         // A node that has not reached a leader since it started uses its own clock.
         boolean isKnown = cluster.areClocksRight(request.ended - SETTLING_MILLIS * MILLI, request.ended)
                 && !cluster.wereClocksSet(request.place)
-                && !request.isAnsweredByNewcomer;
+                && !request.nodeJustStarted;
         if (request.appliedBefore == 0 || request.appliedAfter == 0 || !isKnown) {
             return; // another node may have served the read
         }
@@ -101,7 +101,7 @@ final class ReadChecker {
                 }
             }
         }
-        throw new Violation("a read has missed more than the " + request.lag + " ms that were said: " + request);
+        throw new Violation("a read was staler than the reported lag of " + request.lag + " ms: " + request);
     }
 
     /** While a hand-off is pending, its node must return it or a newer value. */
@@ -130,7 +130,7 @@ final class ReadChecker {
                                     && delete.key().equals(read.key())
                                     && entry.index() > taken.appliedBefore)
                     : found.version() > taken.appliedBefore || !isBefore(found, taken);
-            require(isNewer, "a node does not show what it has taken itself, " + taken, read);
+            require(isNewer, "a node did not return its own hand-off, " + taken, read);
         }
     }
 
@@ -147,7 +147,7 @@ final class ReadChecker {
     }
 
     /** A key with an absolute expiry must expire at that wall-clock time. */
-    private void checkTimeOfDay(Request request) {
+    private void checkAbsoluteExpiry(Request request) {
         Command command = request.transaction.commands().get(0);
         if (!(command instanceof Put put) || put.expiry() <= Value.NEVER) {
             return;
@@ -173,8 +173,7 @@ final class ReadChecker {
                         !isWrong
                                 || !cluster.areClocksRight(since, now * MILLI)
                                 || group.log.hasElected(since, (now + 1) * MILLI),
-                        "a key " + (isExpired ? "has" : "has not") + " expired at " + now + " ms that is to do so at "
-                                + due,
+                        "a key " + (isExpired ? "has" : "has not") + " expired at " + now + " ms but was due at " + due,
                         request);
             }
         }
@@ -192,8 +191,8 @@ final class ReadChecker {
             Value found = list.items().get(key);
             require(
                     states.stream().anyMatch(value -> ResponseChecker.isEqual(found, value)),
-                    "a list from " + list.begun() / MILLI + " to " + list.ended() / MILLI + " ms "
-                            + (found == null ? "lacks a key" : "has an old value"),
+                    "a listing from " + list.begun() / MILLI + " to " + list.ended() / MILLI + " ms "
+                            + (found == null ? "lacks a key" : "has a stale value"),
                     new String(key.bytes(), US_ASCII));
         }
     }

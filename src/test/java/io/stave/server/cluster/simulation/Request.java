@@ -43,7 +43,7 @@ final class Request {
     long lag;
 
     /** Whether the node had just started and may not have known its lag yet. */
-    boolean isAnsweredByNewcomer;
+    boolean nodeJustStarted;
 
     /** {@link #NEVER} if there was no response. */
     long ended = NEVER;
@@ -96,7 +96,7 @@ final class Request {
 
     @Override
     public String toString() {
-        return "request " + number + " at " + begun / 1_000_000 + " ms, answered "
+        return "request " + number + " at " + begun / 1_000_000 + " ms, completed "
                 + (ended == NEVER ? "never" : "at " + ended / 1_000_000 + " ms") + ": "
                 + transaction.commands().stream().map(Request::describe).toList() + " -> "
                 + (outcome == null ? failure : describe(outcome));

@@ -56,9 +56,11 @@ final class ResponseChecker {
         Map<Integer, List<Request>> tries =
                 clients.requests.stream().collect(Collectors.groupingBy(request -> request.number));
         tries.values().stream()
-                .filter(all -> all.stream().allMatch(Clients::isUndone))
-                .forEach(all ->
-                        require(history.of(all.get(0)).isEmpty(), "was done, though nobody was told so", all.get(0)));
+                .filter(all -> all.stream().allMatch(Clients::wasNotExecuted))
+                .forEach(all -> require(
+                        history.of(all.get(0)).isEmpty(),
+                        "write was applied although every attempt was reported as not executed",
+                        all.get(0)));
         checkLocks();
     }
 
@@ -79,13 +81,16 @@ final class ResponseChecker {
         List<Applied> entries = history.of(request);
         boolean isHandedOff = request.isHandedOff();
         boolean mayBeRepeated = request.transaction.idempotency() != null || request.consistency == Consistency.ONE;
-        require(mayBeRepeated || entries.size() < 2, "was carried out twice", request);
+        require(mayBeRepeated || entries.size() < 2, "write was applied twice", request);
         if (request.transaction.idempotency() == null) {
-            require(!Clients.isUndone(request) || entries.isEmpty(), "was done all the same", request);
+            require(
+                    !Clients.wasNotExecuted(request) || entries.isEmpty(),
+                    "write was applied although it was reported as not executed",
+                    request);
             for (Applied entry : entries) {
                 require(
                         outcome != null && !isHandedOff && mayBeRepeated || entry.appended() <= request.ended,
-                        "was carried out after its client was told",
+                        "write was appended after its response",
                         request);
             }
         }
@@ -95,7 +100,7 @@ final class ResponseChecker {
                             !mayBeRepeated || one.index() == outcome.result().version())
                     .findFirst()
                     .orElse(entries.isEmpty() ? null : entries.get(0));
-            require(entry != null, "is in no log", request);
+            require(entry != null, "acknowledged write is missing from the log", request);
             checkWrite(request, outcome, entry);
         }
     }
@@ -112,13 +117,16 @@ final class ResponseChecker {
             if (outcome.applied() && given.done() && given.version() != 0) {
                 require(
                         given.version() > request.floor || request.transaction.idempotency() != null,
-                        "has a version that is not new",
+                        "write reused an old version",
                         request);
                 checkLifetime(request, command, given.version());
             }
         }
-        require(isEqual, "was answered otherwise than " + Request.describe(real), request);
-        require(entry.group().log.committed(entry.index()) <= request.ended, "was answered too early", request);
+        require(isEqual, "response differs from the applied result " + Request.describe(real), request);
+        require(
+                entry.group().log.committed(entry.index()) <= request.ended,
+                "write was acknowledged before it was committed",
+                request);
     }
 
     private static boolean isEqual(Command command, Result given, Result expected) {
@@ -142,7 +150,7 @@ final class ResponseChecker {
             Value value = result.value();
             require(
                     value == null || request.begun <= gone.getOrDefault(value.version(), Request.NEVER),
-                    "has found what should be gone",
+                    "read returned an expired value",
                     request);
         }
         for (Group group : history.groups) {
@@ -156,7 +164,7 @@ final class ResponseChecker {
                 }
             }
         }
-        throw new Violation("a read has found what never was, or was no more: " + request);
+        throw new Violation("read returned a stale or never-written value: " + request);
     }
 
     private static boolean isState(ServiceTransaction reads, Outcome outcome, Group group, long index) {
@@ -205,7 +213,7 @@ final class ResponseChecker {
             long early = until - group.log.committed(index);
             require(
                     early < MILLI || !value.hasExpired(group.time(index)),
-                    "a key was gone " + early / 1_000_000 + " ms early",
+                    "a key expired " + early / 1_000_000 + " ms early",
                     request);
         }
     }

@@ -10,9 +10,9 @@ import java.util.Set;
 /**
  * The timed events of one simulation run.
  *
- * @param wayMillis the network latency between nodes
+ * @param latencyMillis the network latency between nodes
  */
-record Schedule(long seed, int nodes, int wayMillis, List<Step> steps) {
+record Schedule(long seed, int nodes, int latencyMillis, List<Step> steps) {
 
     /** The duration of the workload and of fault injection. */
     private static final int MILLIS = 20_000;
@@ -45,7 +45,7 @@ record Schedule(long seed, int nodes, int wayMillis, List<Step> steps) {
         CLOCKS_JUMP,
         SNAPSHOT,
         ELECTION,
-        DIVISION,
+        SPLIT,
         CLEANING
     }
 
@@ -76,7 +76,7 @@ record Schedule(long seed, int nodes, int wayMillis, List<Step> steps) {
             kinds = kinds.subList(0, 4);
         }
         if (random.nextBoolean()) {
-            steps.add(new Step(random.nextInt(MILLIS), Kind.DIVISION, random.nextLong()));
+            steps.add(new Step(random.nextInt(MILLIS), Kind.SPLIT, random.nextLong()));
         }
         for (int i = random.nextInt(MAX_FAULTS); i > 0; i--) {
             add(kinds.get(random.nextInt(kinds.size())), random, steps);
@@ -103,16 +103,16 @@ record Schedule(long seed, int nodes, int wayMillis, List<Step> steps) {
 
     /** Whether no event can delay expiry. */
     boolean isCalm() {
-        return wayMillis == 0 && steps.stream().allMatch(step -> HARMLESS.contains(step.kind));
+        return latencyMillis == 0 && steps.stream().allMatch(step -> HARMLESS.contains(step.kind));
     }
 
     /** Whether no event slows down writes. */
     boolean isQuick() {
-        return wayMillis == 0
+        return latencyMillis == 0
                 && steps.stream().noneMatch(step -> step.kind == Kind.SLOW_NETWORK || step.kind == Kind.SLOW_DISK);
     }
 
     Schedule with(List<Step> fewer) {
-        return new Schedule(seed, nodes, wayMillis, fewer);
+        return new Schedule(seed, nodes, latencyMillis, fewer);
     }
 }

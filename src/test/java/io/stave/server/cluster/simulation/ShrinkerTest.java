@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class ShrinkerTest {
 
     @Test
-    void keepsOnlyTheEventsThatCauseTheFailure() {
+    void shrinkerKeepsOnlyTheEventsThatCauseTheFailure() {
         List<Integer> events = IntStream.range(0, 100).boxed().toList();
         List<Integer> cause = List.of(0, 41, 42, 99);
         assertEquals(cause, Shrinker.shrink(events, fewer -> fewer.containsAll(cause)));

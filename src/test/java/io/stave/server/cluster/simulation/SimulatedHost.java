@@ -54,7 +54,7 @@ final class SimulatedHost {
     boolean failsToCopy;
 
     /** The error of this host's wall clock. */
-    long wrongMillis;
+    long clockErrorMillis;
 
     /** Whether the wall clock was ever stepped. */
     boolean wasSet;
@@ -141,7 +141,7 @@ final class SimulatedHost {
             store.open();
             return store.waiting(null, 9).stream()
                     .map(item ->
-                            "taken by " + item.node() + " at " + item.write().taken())
+                            "accepted by " + item.node() + " at " + item.write().taken())
                     .toList();
         }
     }
@@ -151,7 +151,7 @@ final class SimulatedHost {
         return new NodeHost() {
             @Override
             public long millis() {
-                return Cluster.EPOCH_MILLIS + world.millis() + wrongMillis;
+                return Cluster.EPOCH_MILLIS + world.millis() + clockErrorMillis;
             }
 
             @Override

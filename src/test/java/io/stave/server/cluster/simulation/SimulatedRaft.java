@@ -57,7 +57,7 @@ final class SimulatedRaft extends NodeImpl {
     private final RaftHost host;
     private final Map<PeerId, Long> matches = new HashMap<>();
     private final Map<PeerId, Long> nexts = new HashMap<>();
-    private final Map<PeerId, Long> answered = new HashMap<>();
+    private final Map<PeerId, Long> lastResponses = new HashMap<>();
     private final TreeMap<Long, Closure> proposals = new TreeMap<>();
     private final ArrayDeque<Runnable> work = new ArrayDeque<>();
     private final TreeMap<Long, List<Runnable>> readers = new TreeMap<>();
@@ -66,11 +66,11 @@ final class SimulatedRaft extends NodeImpl {
     private State role = State.STATE_FOLLOWER;
     private @Nullable PeerId leader;
     private long heard;
-    private long patience;
+    private long electionTimeout;
     private long committed;
     private long applied;
     private boolean isWorking;
-    private int looks;
+    private int ticks;
 
     SimulatedRaft(String group, PeerId self, List<PeerId> members, RaftStorage storage, RaftHost host) {
         super(group, self);
@@ -104,8 +104,8 @@ final class SimulatedRaft extends NodeImpl {
         committed = storage.base();
         applied = committed;
         Snapshot snapshot = storage.snapshot;
-        SimulatedMember.takeOver(applying, snapshot.last(), () -> host.exchange(snapshot.data()));
-        rest();
+        SimulatedMember.installSnapshot(applying, snapshot.last(), () -> host.exchange(snapshot.data()));
+        resetElectionTimer();
         tick();
     }
 
@@ -117,28 +117,28 @@ final class SimulatedRaft extends NodeImpl {
         return members.size() / 2 + 1;
     }
 
-    private void others(Consumer<PeerId> action) {
+    private void forEachPeer(Consumer<PeerId> action) {
         members.stream().filter(member -> !member.equals(self)).forEach(action);
     }
 
-    private void rest() {
+    private void resetElectionTimer() {
         heard = host.nanos();
-        patience = ELECTION + host.patience();
+        electionTimeout = ELECTION + host.electionJitter();
     }
 
     private void tick() {
         long now = host.nanos();
         if (role == State.STATE_LEADER) {
-            long near = answered.values().stream()
+            long near = lastResponses.values().stream()
                     .filter(time -> now - time < ELECTION)
                     .count();
-            if (looks++ % QUORUM_CHECK_INTERVAL == 0 && near + 1 < majority()) {
-                stepDown(storage.term, "no majority answers");
+            if (ticks++ % QUORUM_CHECK_INTERVAL == 0 && near + 1 < majority()) {
+                stepDown(storage.term, "no majority responds");
             } else {
-                others(this::replicate);
+                forEachPeer(this::replicate);
             }
-        } else if (now - heard > patience) {
-            stand(false);
+        } else if (now - heard > electionTimeout) {
+            startElection(false);
         }
         after(HEARTBEAT, this::tick);
     }
@@ -148,9 +148,9 @@ final class SimulatedRaft extends NodeImpl {
     /**
      * Starts an election.
      *
-     * @param isTold whether this is a leadership transfer, so that peers need not wait for the leader to time out
+     * @param isTransfer whether this is a leadership transfer, so that peers need not wait for the leader to time out
      */
-    void stand(boolean isTold) {
+    void startElection(boolean isTransfer) {
         if (role == State.STATE_LEADER) {
             return;
         }
@@ -159,25 +159,25 @@ final class SimulatedRaft extends NodeImpl {
         storage.term++;
         storage.vote = self;
         votes.clear();
-        rest();
+        resetElectionTimer();
         long term = storage.term;
         LogId last = new LogId(storage.last(), storage.term(storage.last()));
-        others(peer -> send(peer, other -> other.vote(self, term, last, isTold)));
+        forEachPeer(peer -> send(peer, other -> other.vote(self, term, last, isTransfer)));
         count(self, term);
     }
 
-    private void vote(PeerId candidate, long term, LogId last, boolean isTold) {
-        boolean isLed = !isTold && leader != null && host.nanos() - heard < ELECTION;
+    private void vote(PeerId candidate, long term, LogId last, boolean isTransfer) {
+        boolean isLed = !isTransfer && leader != null && host.nanos() - heard < ELECTION;
         if (term < storage.term || isLed && role == State.STATE_FOLLOWER) {
             return;
         }
         if (term > storage.term) {
-            stepDown(term, "somebody else wants to lead");
+            stepDown(term, "another node is a candidate");
         }
         LogId own = new LogId(storage.last(), storage.term(storage.last()));
         if ((storage.vote == null || storage.vote.equals(candidate)) && last.compareTo(own) >= 0) {
             storage.vote = candidate;
-            rest();
+            resetElectionTimer();
             send(candidate, other -> other.count(self, term));
         }
     }
@@ -192,9 +192,9 @@ final class SimulatedRaft extends NodeImpl {
         }
         role = State.STATE_LEADER;
         matches.clear();
-        others(peer -> {
+        forEachPeer(peer -> {
             nexts.put(peer, storage.last() + 1);
-            answered.put(peer, host.nanos());
+            lastResponses.put(peer, host.nanos());
         });
         append(null, status -> {
             if (status.isOk()) {
@@ -218,7 +218,7 @@ final class SimulatedRaft extends NodeImpl {
             storage.vote = null;
         }
         follow(null);
-        rest();
+        resetElectionTimer();
     }
 
     private void follow(@Nullable PeerId next) {
@@ -254,7 +254,7 @@ final class SimulatedRaft extends NodeImpl {
     private void append(byte @Nullable [] data, Closure done) {
         storage.entries.add(new Entry(storage.term, data, host.trueTime()));
         proposals.put(storage.last(), done);
-        others(this::replicate);
+        forEachPeer(this::replicate);
     }
 
     private void replicate(PeerId peer) {
@@ -269,32 +269,32 @@ final class SimulatedRaft extends NodeImpl {
         List<Entry> entries = List.copyOf(storage.entries.subList(
                 (int) (before - storage.base()), (int) Math.min(storage.entries.size(), before - storage.base() + 64)));
         long known = committed;
-        send(peer, other -> other.take(self, term, new LogId(before, termBefore), entries, known));
+        send(peer, other -> other.onAppendRequest(self, term, new LogId(before, termBefore), entries, known));
     }
 
     /** Returns whether the sender leads in a current term, and if so becomes its follower. */
     private boolean isLedBy(PeerId sender, long term) {
         if (term < storage.term) {
             long newer = storage.term;
-            send(sender, other -> other.answer(self, newer, 0, false));
+            send(sender, other -> other.onAppendResponse(self, newer, 0, false));
             return false;
         }
         if (term > storage.term || role != State.STATE_FOLLOWER) {
-            stepDown(term, "somebody else leads");
+            stepDown(term, "another node is the leader");
         }
         follow(sender);
         heard = host.nanos();
         return true;
     }
 
-    private void take(PeerId sender, long term, LogId before, List<Entry> entries, long known) {
+    private void onAppendRequest(PeerId sender, long term, LogId before, List<Entry> entries, long known) {
         if (!isLedBy(sender, term)) {
             return;
         }
         long index = before.getIndex();
         if (index > storage.last() || index >= storage.base() && storage.term(index) != before.getTerm()) {
             long last = Math.min(storage.last(), index - 1);
-            send(sender, other -> other.answer(self, term, last, false));
+            send(sender, other -> other.onAppendResponse(self, term, last, false));
             return;
         }
         for (Entry entry : entries) {
@@ -303,25 +303,25 @@ final class SimulatedRaft extends NodeImpl {
                 continue;
             }
             if (index <= committed) {
-                throw new AssertionError("the simulated engine would replace what is committed");
+                throw new AssertionError("simulated Raft would overwrite a committed entry");
             }
             storage.cut(index - 1);
             storage.entries.add(entry);
         }
         long match = index;
         commit(Math.min(known, match));
-        after(host.delay(), () -> send(sender, other -> other.answer(self, term, match, true)));
+        after(host.delay(), () -> send(sender, other -> other.onAppendResponse(self, term, match, true)));
     }
 
-    private void answer(PeerId peer, long term, long match, boolean took) {
+    private void onAppendResponse(PeerId peer, long term, long match, boolean accepted) {
         if (term > storage.term) {
-            stepDown(term, "somebody else leads");
+            stepDown(term, "another node is the leader");
         }
         if (role != State.STATE_LEADER || term != storage.term) {
             return;
         }
-        answered.put(peer, host.nanos());
-        if (!took) {
+        lastResponses.put(peer, host.nanos());
+        if (!accepted) {
             nexts.put(peer, Math.max(1, match + 1));
             replicate(peer);
             return;
@@ -355,14 +355,14 @@ final class SimulatedRaft extends NodeImpl {
             work(() -> {
                 applied = Math.max(applied, index);
                 try {
-                    SimulatedMember.takeOver(machine(), snapshot.last(), () -> host.exchange(snapshot.data()));
+                    SimulatedMember.installSnapshot(machine(), snapshot.last(), () -> host.exchange(snapshot.data()));
                     host.applied(applied);
                 } catch (StaveException | UncheckedIOException e) {
                     fail();
                 }
             });
         }
-        send(sender, other -> other.answer(self, term, index, true));
+        send(sender, other -> other.onAppendResponse(self, term, index, true));
     }
 
     /** Whether the log has unapplied entries. */
@@ -437,7 +437,7 @@ final class SimulatedRaft extends NodeImpl {
 
     /** Stops applying entries until this node is restarted. */
     private void fail() {
-        stepDown(storage.term, "its data takes no entries");
+        stepDown(storage.term, "the state machine failed to apply an entry");
         role = State.STATE_ERROR;
     }
 
@@ -476,23 +476,23 @@ final class SimulatedRaft extends NodeImpl {
     // ---- reads
 
     /** Marks a request as completed, because it would otherwise time out in real time on another thread. */
-    private static void stopTimer(ReadIndexClosure question) {
+    private static void stopTimer(ReadIndexClosure request) {
         try {
             Field state = ReadIndexClosure.class.getDeclaredField("state");
             state.setAccessible(true);
-            state.setInt(question, 1);
+            state.setInt(request, 1);
         } catch (ReflectiveOperationException e) {
-            throw new LinkageError("the Raft engine is of another version", e);
+            throw new LinkageError("unsupported JRaft version", e);
         }
     }
 
     @Override
     public void readIndex(byte[] context, ReadIndexClosure done) {
         stopTimer(done);
-        host.after(READ, () -> done.run(new Status(RaftError.ETIMEDOUT, "no answer"), -1, context));
+        host.after(READ, () -> done.run(new Status(RaftError.ETIMEDOUT, "no response"), -1, context));
         LongConsumer known = index -> {
-            Runnable end = () ->
-                    done.run(index < 0 ? new Status(RaftError.EPERM, "nobody leads") : Status.OK(), index, context);
+            Runnable end =
+                    () -> done.run(index < 0 ? new Status(RaftError.EPERM, "no leader") : Status.OK(), index, context);
             if (index <= applied) {
                 end.run();
             } else {
@@ -517,11 +517,11 @@ final class SimulatedRaft extends NodeImpl {
         }
         long index = committed;
         long term = storage.term;
-        Set<PeerId> sure = new HashSet<>(Set.of(self));
-        others(peer -> send(peer, other -> {
+        Set<PeerId> confirmed = new HashSet<>(Set.of(self));
+        forEachPeer(peer -> send(peer, other -> {
             if (other.storage.term == term) {
                 other.send(self, back -> {
-                    if (sure.add(peer) && sure.size() == majority()) {
+                    if (confirmed.add(peer) && confirmed.size() == majority()) {
                         known.accept(index);
                     }
                 });

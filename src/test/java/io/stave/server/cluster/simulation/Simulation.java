@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class Simulation {
 
     /** All replicas must have converged after this long without faults. */
-    private static final int REST_MILLIS = 15_000;
+    private static final int CONVERGENCE_MILLIS = 15_000;
 
     private final Schedule schedule;
     private final World world;
@@ -25,7 +25,7 @@ final class Simulation {
     Simulation(Schedule schedule) {
         this.schedule = schedule;
         this.world = new World(schedule.seed());
-        this.cluster = new Cluster(world, schedule.nodes(), schedule.wayMillis());
+        this.cluster = new Cluster(world, schedule.nodes(), schedule.latencyMillis());
         this.clients = new Clients(cluster);
     }
 
@@ -58,25 +58,25 @@ final class Simulation {
         for (int node = 0; node < schedule.nodes(); node++) {
             cluster.start(node);
         }
-        world.runUntil(last + REST_MILLIS - 1_000);
+        world.runUntil(last + CONVERGENCE_MILLIS - 1_000);
         clients.readAll();
         // A node that keeps a copy of a peer's hand-off checks only every few seconds whether it was delivered.
-        world.runUntil(last + REST_MILLIS + (clients.haveHandedOff() ? REST_MILLIS : 0));
-        for (int more = 0; more < 50 && !isAtRest(); more++) {
+        world.runUntil(last + CONVERGENCE_MILLIS + (clients.haveHandedOff() ? CONVERGENCE_MILLIS : 0));
+        for (int more = 0; more < 50 && !hasConverged(); more++) {
             world.runUntil(world.millis() + 100);
         }
         cluster.logs().forEach((group, log) -> cluster.members(group).forEach(member -> {
             Process process = Objects.requireNonNull(cluster.process(member.getEndpoint()));
-            if (!process.has(group) || process.engine(group).getLastAppliedLogIndex() < log.last()) {
-                throw new Violation(member + " has not all of group " + group);
+            if (!process.has(group) || process.raft(group).getLastAppliedLogIndex() < log.last()) {
+                throw new Violation(member + " has not caught up in group " + group);
             }
             log.compare(process.replica(group).digest());
         }));
         for (int node = 0; node < schedule.nodes(); node++) {
             List<String> waiting =
-                    clients.haveHandedOff() ? cluster.computer(node).waiting() : List.of();
+                    clients.haveHandedOff() ? cluster.simulatedHost(node).waiting() : List.of();
             if (!waiting.isEmpty()) {
-                throw new Violation(cluster.members.get(node) + " keeps writes for itself: " + waiting);
+                throw new Violation(cluster.members.get(node) + " still holds undelivered hand-offs: " + waiting);
             }
         }
         History history = new History(cluster);
@@ -86,11 +86,11 @@ final class Simulation {
     }
 
     /** Whether all replicas have caught up. An entry that advances log time may still be in flight. */
-    private boolean isAtRest() {
+    private boolean hasConverged() {
         return cluster.logs().entrySet().stream().allMatch(log -> cluster.members(log.getKey()).stream()
                 .map(member -> Objects.requireNonNull(cluster.process(member.getEndpoint())))
                 .allMatch(process -> process.has(log.getKey())
-                        && process.engine(log.getKey()).getLastAppliedLogIndex()
+                        && process.raft(log.getKey()).getLastAppliedLogIndex()
                                 >= log.getValue().last()));
     }
 
@@ -109,7 +109,7 @@ final class Simulation {
                     end(each, true, millis + random.nextInt(500));
                 }
             }
-            case PAUSE -> cluster.computer(node).pause(millis);
+            case PAUSE -> cluster.simulatedHost(node).pause(millis);
             case CUT_OFF -> part(Set.of(node), millis);
             case CUT_IN_TWO -> part(schedule.nodes() == 3 ? Set.of(node) : Set.of(node, other), millis);
             case CUT_ONE_WAY -> {
@@ -124,10 +124,10 @@ final class Simulation {
                 cluster.slowDown(node);
                 after(millis, cluster::speedUp);
             }
-            case FAILING_DISK -> cluster.computer(node).failDisk(random);
+            case FAILING_DISK -> cluster.simulatedHost(node).failDisk(random);
             case FULL_DISK -> {
-                cluster.computer(node).isFull = true;
-                after(millis, () -> cluster.computer(node).isFull = false);
+                cluster.simulatedHost(node).isFull = true;
+                after(millis, () -> cluster.simulatedHost(node).isFull = false);
             }
             case EMPTY_DISK -> {
                 if (cluster.loseDisk(node)) {
@@ -148,8 +148,8 @@ final class Simulation {
             case ELECTION ->
                 on(node, process -> cluster.logs().keySet().stream()
                         .filter(process::has)
-                        .forEach(group -> process.engine(group).stand(true)));
-            case DIVISION -> cluster.divide(node);
+                        .forEach(group -> process.raft(group).startElection(true)));
+            case SPLIT -> cluster.split(node);
             case CLEANING -> on(node, Process::clean);
         }
     }

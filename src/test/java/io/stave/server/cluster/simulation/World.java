@@ -33,9 +33,9 @@ final class World {
     }
 
     /** A random delay in nanoseconds between two bounds in microseconds, skewed towards the lower one. */
-    long delay(int least, int most) {
+    long delay(int min, int max) {
         double part = random.nextDouble();
-        return TimeUnit.MICROSECONDS.toNanos(least + (long) ((most - least) * part * part * part));
+        return TimeUnit.MICROSECONDS.toNanos(min + (long) ((max - min) * part * part * part));
     }
 
     boolean chance(int oneIn) {

@@ -37,25 +37,25 @@ import org.junit.jupiter.api.io.TempDir;
 
 class FileTransferTest {
 
-    private static final int PIECE = (int) TransferThrottle.CHUNK_BYTES;
+    private static final int CHUNK = (int) TransferThrottle.CHUNK_BYTES;
 
     @TempDir
     Path root;
 
-    private Path there;
-    private Path here;
+    private Path source;
+    private Path target;
     private final List<RemoteFile> wanted = new ArrayList<>();
 
     /** The bytes that the peer has sent, and the count after which it fails. */
     private long sent;
 
-    private long lostAfter = Long.MAX_VALUE;
+    private long failAfter = Long.MAX_VALUE;
 
     @BeforeEach
     void fill() throws IOException {
-        there = Files.createDirectories(root.resolve("there/data"));
-        here = Files.createDirectories(root.resolve("here"));
-        int[] lengths = {0, 1, PIECE - 1, PIECE, 2 * PIECE, 40 * PIECE + 7};
+        source = Files.createDirectories(root.resolve("there/data"));
+        target = Files.createDirectories(root.resolve("here"));
+        int[] lengths = {0, 1, CHUNK - 1, CHUNK, 2 * CHUNK, 40 * CHUNK + 7};
         for (int i = 0; i < lengths.length; i++) {
             byte[] content = new byte[lengths[i]];
             new Random(i).nextBytes(content);
@@ -64,22 +64,23 @@ class FileTransferTest {
     }
 
     private void add(String name, byte[] content) throws IOException {
-        Path file = Files.write(there.resolve(name), content);
+        Path file = Files.write(source.resolve(name), content);
         wanted.add(new RemoteFile("data/" + name, Optional.of(FileDigest.of(file))));
     }
 
     /** A transfer from JRaft's own file service, which released nodes also run. */
     private FileTransfer transfer() {
         long reader = FileService.getInstance()
-                .addReader(new LocalDirReader(there.getParent().toString()));
-        return new FileTransfer(here, (request, answer) -> answer(request.setReaderId(reader), answer), bytes -> bytes);
+                .addReader(new LocalDirReader(source.getParent().toString()));
+        return new FileTransfer(
+                target, (request, answer) -> respond(request.setReaderId(reader), answer), bytes -> bytes);
     }
 
-    private void answer(GetFileRequest.Builder request, RpcResponseClosure<GetFileResponse> closure) {
+    private void respond(GetFileRequest.Builder request, RpcResponseClosure<GetFileResponse> closure) {
         Message answer = FileService.getInstance().handleGetFile(request.build(), null);
         if (answer instanceof ErrorResponse error) {
             closure.run(new Status(error.getErrorCode(), error.getErrorMsg()));
-        } else if (sent >= lostAfter) {
+        } else if (sent >= failAfter) {
             closure.run(new Status(RaftError.EINTERNAL, "lost"));
         } else {
             GetFileResponse data = (GetFileResponse) answer;
@@ -89,63 +90,63 @@ class FileTransferTest {
         }
     }
 
-    private void bring() throws Exception {
+    private void transferAndVerify() throws Exception {
         FileTransfer transfer = transfer();
         transfer.keepOnly(wanted);
         transfer.download(wanted);
         for (RemoteFile file : wanted) {
             assertArrayEquals(
-                    Files.readAllBytes(there.resolveSibling(file.name())), Files.readAllBytes(transfer.path(file)));
+                    Files.readAllBytes(source.resolveSibling(file.name())), Files.readAllBytes(transfer.path(file)));
         }
     }
 
-    private long all() throws IOException {
+    private long totalBytes() throws IOException {
         long bytes = 0;
         for (RemoteFile file : wanted) {
-            bytes += Files.size(there.resolveSibling(file.name()));
+            bytes += Files.size(source.resolveSibling(file.name()));
         }
         return bytes;
     }
 
     @Test
-    void transferredFilesSurviveAPowerCut() throws Exception {
+    void transferredFilesSurvivePowerLoss() throws Exception {
         PowerCut disk = new PowerCut();
-        here = disk.at(here);
-        bring();
+        target = disk.at(target);
+        transferAndVerify();
         assertEquals(Set.of(), disk.lost());
         assertEquals(Set.of(), disk.unforced());
 
         Path file = transfer().path(wanted.get(0));
         Files.move(file, file); // as if the process had died between a rename and its fsync
-        bring();
+        transferAndVerify();
         assertEquals(Set.of(), disk.unforced());
     }
 
     @Test
     void transferResumesEvenIfFilesWereRenamed() throws Exception {
-        while (sent < all() / 2) {
-            lostAfter = sent + 5 * PIECE;
-            assertThrows(SourceException.class, this::bring);
+        while (sent < totalBytes() / 2) {
+            failAfter = sent + 5 * CHUNK;
+            assertThrows(SourceException.class, this::transferAndVerify);
         }
         for (int i = 0; i < wanted.size(); i++) {
             RemoteFile file = wanted.get(i);
             RemoteFile next = new RemoteFile("data/next" + i, file.digest());
-            Files.move(there.resolveSibling(file.name()), there.resolveSibling(next.name()));
+            Files.move(source.resolveSibling(file.name()), source.resolveSibling(next.name()));
             wanted.set(i, next);
         }
-        lostAfter = Long.MAX_VALUE;
-        bring();
-        assertTrue(sent < all() * 2, "sent " + sent + " of " + all());
+        failAfter = Long.MAX_VALUE;
+        transferAndVerify();
+        assertTrue(sent < totalBytes() * 2, "sent " + sent + " of " + totalBytes());
     }
 
-    /** A store truncates them when it is opened. */
+    /** A store truncates preallocated zeros when it is opened. */
     @Test
-    void trailingZerosMayBeTruncatedDuringTransfer() throws Exception {
-        byte[] content = new byte[3 * PIECE + 9];
+    void transferSucceedsIfTheSourcesTrailingZerosAreTruncated() throws Exception {
+        byte[] content = new byte[3 * CHUNK + 9];
         new Random(7).nextBytes(content);
-        Path file = Files.write(there.resolve("7.seg"), content);
+        Path file = Files.write(source.resolve("7.seg"), content);
         try (FileChannel ahead = FileChannel.open(file, StandardOpenOption.WRITE)) {
-            int unused = ahead.write(ByteBuffer.allocate(1), 9 * PIECE);
+            int unused = ahead.write(ByteBuffer.allocate(1), 9 * CHUNK);
             RemoteFile described = new RemoteFile("data/7.seg", Optional.of(FileDigest.of(file)));
             wanted.clear();
             wanted.add(described);
@@ -155,60 +156,60 @@ class FileTransferTest {
         }
         FileTransfer transfer = transfer();
         transfer.download(wanted);
-        assertTrue(sent < 7 * PIECE, "the zeros are not sent");
-        byte[] brought = Files.readAllBytes(transfer.path(wanted.get(0)));
-        assertArrayEquals(content, Arrays.copyOf(brought, content.length));
-        assertArrayEquals(new byte[6 * PIECE - 8], Arrays.copyOfRange(brought, content.length, brought.length));
+        assertTrue(sent < 7 * CHUNK, "the zeros are not sent");
+        byte[] received = Files.readAllBytes(transfer.path(wanted.get(0)));
+        assertArrayEquals(content, Arrays.copyOf(received, content.length));
+        assertArrayEquals(new byte[6 * CHUNK - 8], Arrays.copyOfRange(received, content.length, received.length));
     }
 
     @Test
-    void dataLostFromDiskIsTransferredAgain() throws Exception {
-        lostAfter = 30L * PIECE;
-        assertThrows(SourceException.class, this::bring);
-        lostAfter = Long.MAX_VALUE;
-        try (var files = Files.list(here)) {
+    void resumedTransferRefetchesDataCorruptedOnDisk() throws Exception {
+        failAfter = 30L * CHUNK;
+        assertThrows(SourceException.class, this::transferAndVerify);
+        failAfter = Long.MAX_VALUE;
+        try (var files = Files.list(target)) {
             for (Path file : files.toList()) {
                 if (Files.size(file) > 0) {
                     Files.write(file, new byte[1], StandardOpenOption.WRITE);
                 }
             }
         }
-        bring();
+        transferAndVerify();
     }
 
     @Test
     void filesWithoutADigestAreTransferredInFull() throws Exception {
         wanted.replaceAll(file -> new RemoteFile(file.name(), Optional.empty()));
-        bring();
+        transferAndVerify();
         long once = sent;
-        assertEquals(all(), once);
-        bring();
+        assertEquals(totalBytes(), once);
+        transferAndVerify();
         assertEquals(2 * once, sent);
     }
 
     @Test
     void filesThatDoNotMatchTheirDigestAreRejected() throws Exception {
-        Files.write(there.resolve("5.seg"), new byte[1], StandardOpenOption.WRITE);
-        assertThrows(SourceException.class, this::bring);
-        try (FileChannel file = FileChannel.open(there.resolve("5.seg"), StandardOpenOption.WRITE)) {
-            var unused = file.truncate(PIECE);
+        Files.write(source.resolve("5.seg"), new byte[1], StandardOpenOption.WRITE);
+        assertThrows(SourceException.class, this::transferAndVerify);
+        try (FileChannel file = FileChannel.open(source.resolve("5.seg"), StandardOpenOption.WRITE)) {
+            var unused = file.truncate(CHUNK);
         }
-        assertThrows(SourceException.class, this::bring);
+        assertThrows(SourceException.class, this::transferAndVerify);
     }
 
     @Test
-    void unneededFilesAreDeleted() throws Exception {
-        bring();
+    void transferDeletesLocalFilesThatAreNoLongerNeeded() throws Exception {
+        transferAndVerify();
         wanted.clear();
-        bring();
-        try (var files = Files.list(here)) {
+        transferAndVerify();
+        try (var files = Files.list(target)) {
             assertEquals(0, files.count());
         }
     }
 
     @Test
     void cancelStopsTheTransfer() {
-        FileTransfer transfer = new FileTransfer(here, (request, answer) -> {}, bytes -> bytes);
+        FileTransfer transfer = new FileTransfer(target, (request, answer) -> {}, bytes -> bytes);
         var canceller = new Thread(transfer::cancel);
         canceller.start();
         assertThrows(CancellationException.class, () -> transfer.download(wanted));

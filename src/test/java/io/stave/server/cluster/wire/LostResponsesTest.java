@@ -60,25 +60,25 @@ class LostResponsesTest {
     @TempDir
     Path directory;
 
-    private final List<Engine> engines = new ArrayList<>();
+    private final List<RaftPeer> peers = new ArrayList<>();
     private PeerNetwork network;
-    private Engine follower;
+    private RaftPeer follower;
 
     /** A JRaft node that records what it applies. */
-    private final class Engine extends StateMachineAdapter {
+    private final class RaftPeer extends StateMachineAdapter {
         final List<String> applied = new CopyOnWriteArrayList<>();
         final PeerId name = new PeerId("127.0.0.1", NetworkTest.freePort());
         final PeerServer listener = new PeerServer(network, name.getEndpoint());
         final Stave log;
         final NodeImpl node;
 
-        Engine(boolean leads) throws IOException {
-            Path root = Files.createDirectory(directory.resolve("node" + engines.size()));
+        RaftPeer(boolean leads) throws IOException {
+            Path root = Files.createDirectory(directory.resolve("node" + peers.size()));
             GroupContext context = GroupContext.of(
                     1, root, name, NodeContext.of(root, Runnable::run, NodeHost.of(root), Map.of(), ""), () -> {});
             log = Stave.open(root.resolve("entries"));
             node = (NodeImpl) RaftServiceFactory.createRaftNode("stave", name);
-            engines.add(this);
+            peers.add(this);
             NodeManager.getInstance().addAddress(name.getEndpoint());
             RaftNodeOptions options = RaftNodeOptions.of(context, new RaftLog(log, 1), network, List::of);
             options.setFsm(this);
@@ -121,13 +121,13 @@ class LostResponsesTest {
     @BeforeEach
     void start() throws Exception {
         network = new PeerNetwork(CertificateAuthority.create().issue("127.0.0.1"));
-        follower = new Engine(false);
+        follower = new RaftPeer(false);
     }
 
     @AfterEach
     void stop() throws Exception {
-        for (Engine engine : engines) {
-            engine.close();
+        for (RaftPeer peer : peers) {
+            peer.close();
         }
         network.close();
     }
@@ -166,12 +166,12 @@ class LostResponsesTest {
     }
 
     private boolean accepts(AppendEntriesRequest.Builder request) {
-        return assertInstanceOf(AppendEntriesResponse.class, ask(request)).getSuccess();
+        return assertInstanceOf(AppendEntriesResponse.class, send(request)).getSuccess();
     }
 
     /** Offers a snapshot that cannot be fetched. */
     private boolean hasSnapshot(long leadersTerm, long index, long term) {
-        Message answer = ask(InstallSnapshotRequest.newBuilder()
+        Message answer = send(InstallSnapshotRequest.newBuilder()
                 .setGroupId(follower.node.getGroupId())
                 .setServerId("127.0.0.1:1")
                 .setPeerId(follower.name.toString())
@@ -181,22 +181,22 @@ class LostResponsesTest {
         return answer instanceof InstallSnapshotResponse installed && installed.getSuccess();
     }
 
-    private Message ask(Message.Builder request) {
+    private Message send(Message.Builder request) {
         CompletableFuture<Message> reply = new CompletableFuture<>();
         TestNodes.until(() -> {
-            CompletableFuture<Boolean> answered = new CompletableFuture<>();
+            CompletableFuture<Boolean> responded = new CompletableFuture<>();
             network.call(
                     follower.name.getEndpoint(),
                     request.build(),
                     60_000,
-                    (answer, failure) -> answered.complete(answer != null && reply.complete(answer)));
-            return answered.join();
+                    (answer, failure) -> responded.complete(answer != null && reply.complete(answer)));
+            return responded.join();
         });
         return reply.join();
     }
 
     /** Leaves the follower with entries 6 to 8 in its log. */
-    private void cutFive() throws Exception {
+    private void compactFirstFiveEntries() throws Exception {
         assertTrue(accepts(entries(0, 5, TERM)));
         follower.snapshotAt(5);
         assertTrue(accepts(entries(5, 8, TERM)));
@@ -205,8 +205,8 @@ class LostResponsesTest {
     }
 
     @Test
-    void compactedEntriesAreAcceptedAndLaterOnesAppended() throws Exception {
-        cutFive();
+    void followerAcceptsAnAppendThatOverlapsItsCompactedLog() throws Exception {
+        compactFirstFiveEntries();
         for (long previous = 0; previous <= 8; previous++) {
             for (long last = previous; last <= 8; last++) {
                 assertTrue(accepts(entries(previous, last, TERM)), previous + " to " + last);
@@ -218,38 +218,39 @@ class LostResponsesTest {
     }
 
     @Test
-    void leaderOfAnEarlierTermIsRejected() throws Exception {
-        cutFive();
+    void appendFromALeaderOfAnEarlierTermIsRejected() throws Exception {
+        compactFirstFiveEntries();
         assertFalse(accepts(entries(2, 4, TERM - 1).setTerm(TERM - 1)));
     }
 
     @Test
-    void leaderWithConflictingEntriesIsRejected() throws Exception {
-        cutFive();
-        assertFalse(accepts(entries(2, 9, TERM - 1)), "its entry 6 is older");
-        assertFalse(accepts(entries(2, 4, TERM + 1)), "its entry 4 is newer than entry 6 here");
+    void appendThatConflictsWithTheCompactedLogIsRejected() throws Exception {
+        compactFirstFiveEntries();
+        assertFalse(accepts(entries(2, 9, TERM - 1)), "the leader's entry 6 has an older term");
+        assertFalse(
+                accepts(entries(2, 4, TERM + 1)), "the leader's entry 4 has a newer term than the follower's entry 6");
         assertEquals(8, follower.node.getLastLogIndex());
     }
 
     @Test
-    void snapshotOfAppliedEntriesIsNotFetched() throws Exception {
+    void followerSkipsASnapshotWhoseEntriesItHasAlreadyApplied() throws Exception {
         assertTrue(accepts(entries(0, 8, TERM)));
         TestNodes.until(() -> follower.node.getLastAppliedLogIndex() == 8);
         assertTrue(hasSnapshot(TERM, 5, TERM));
-        assertFalse(hasSnapshot(TERM - 1, 5, TERM), "the leader is of an earlier term");
-        assertFalse(hasSnapshot(TERM, 5, TERM - 1), "it ends with another entry");
+        assertFalse(hasSnapshot(TERM - 1, 5, TERM), "the leader has an earlier term");
+        assertFalse(hasSnapshot(TERM, 5, TERM - 1), "the snapshot ends with a different entry");
     }
 
     @Test
-    void stoppedRaftNodeReportsNothingApplied() throws Exception {
-        cutFive();
+    void stoppedRaftNodeReportsAppliedIndexZero() throws Exception {
+        compactFirstFiveEntries();
         follower.node.shutdown();
         assertEquals(0, JRaftLogAccess.applied(follower.node));
     }
 
     @Test
     void followerCatchesUpAfterLostResponsesAndCompaction() throws Exception {
-        Engine leader = new Engine(true);
+        RaftPeer leader = new RaftPeer(true);
         TestNodes.until(leader.node::isLeader);
         TestNodes.until(() -> {
             CompletableFuture<Status> added = new CompletableFuture<>();

@@ -25,9 +25,9 @@ class PeerServerTest {
 
     /** Otherwise the peer could reach hosts that only this node can reach. */
     @Test
-    void unauthenticatedPeersCannotUseTheRelay() throws Exception {
+    void unauthenticatedPeerCannotRelayRequestsThroughANode() throws Exception {
         NodeIdentity node = CertificateAuthority.create().issue("127.0.0.1");
-        SslContext stranger = SslContextBuilder.forClient()
+        SslContext noCertificate = SslContextBuilder.forClient()
                 .sslProvider(SslProvider.JDK)
                 .trustManager(node.authority())
                 .protocols(NodeIdentity.PROTOCOL)
@@ -39,19 +39,19 @@ class PeerServerTest {
                 .build();
         Endpoint at = new Endpoint("127.0.0.1", NetworkTest.freePort());
         try (PeerNetwork server = new PeerNetwork(node);
-                PeerNetwork client = new PeerNetwork(null, stranger);
+                PeerNetwork client = new PeerNetwork(null, noCertificate);
                 ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             PeerServer listener = new PeerServer(server, at);
             listener.registerProcessor(new ControlPlane(server));
             assertTrue(listener.init(null));
             PeerLink link = client.link(at);
             assertNotNull(link.ready().get(1, TimeUnit.MINUTES));
-            assertTrue(link.isRouted(), "or it could not ask for that");
+            assertTrue(link.isRouted(), "relaying requires a routed link");
             Struct join = Fields.of("request", ControlPlane.JOIN);
             CompletableFuture<Throwable> failure = new CompletableFuture<>();
             link.call("127.0.0.1:" + other.getLocalPort(), join, 0, 60_000, (answer, why) -> failure.complete(why));
             assertNotNull(failure.get(1, TimeUnit.MINUTES));
-            assertFalse(link.isUp(), "the node has ended the connection");
+            assertFalse(link.isUp(), "the node should close the connection");
             listener.shutdown();
         }
     }

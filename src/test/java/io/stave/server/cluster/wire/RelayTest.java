@@ -32,7 +32,7 @@ class RelayTest {
     }
 
     @Test
-    void nothingIsRelayedToAFirstReleaseNode() throws Exception {
+    void requestIsNotRelayedToANodeOfTheFirstRelease() throws Exception {
         try (ServerSocket old = listenAsTheFirstRelease();
                 PeerNetwork between = new PeerNetwork(NODE)) {
             Endpoint at = new Endpoint("127.0.0.1", old.getLocalPort());

@@ -17,7 +17,7 @@ class RemoteClockTest {
 
     /** Otherwise a request could execute after its sender has abandoned it. */
     @Property
-    void estimateNeverExceedsTheTrueTime(
+    void peerClockEstimateNeverExceedsTheTrueTime(
             @ForAll @LongRange(min = -1_000_000, max = 1_000_000) long accepted,
             @ForAll @Size(max = 50) List<@LongRange(min = 0, max = 60_000) Long> delays) {
         RemoteClock clock = new RemoteClock(accepted);
@@ -31,9 +31,10 @@ class RemoteClockTest {
     }
 
     @Test
-    void fastestRecentMessageGivesTheBestEstimate() {
+    void peerClockEstimateUsesTheFastestRecentMessage() {
         RemoteClock clock = new RemoteClock(5 * SECOND);
-        assertEquals(SECOND, clock.at(6 * SECOND), "the other end accepted the connection before it was up here");
+        assertEquals(
+                SECOND, clock.at(6 * SECOND), "the peer accepted the connection before it was established locally");
         clock.observe(4 * SECOND, 6 * SECOND);
         assertEquals(4 * SECOND, clock.at(6 * SECOND));
         clock.observe(4 * SECOND, 7 * SECOND);
@@ -42,7 +43,7 @@ class RemoteClockTest {
 
     /** This happens when the machine was suspended. */
     @Test
-    void pausedClockIsDetected() {
+    void peerClockEstimateAdaptsAfterThePeerWasSuspended() {
         RemoteClock clock = new RemoteClock(0);
         for (long now = SECOND; now < 30 * SECOND; now += SECOND) {
             clock.observe(now, now);

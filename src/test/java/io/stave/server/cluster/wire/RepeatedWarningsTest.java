@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class RepeatedWarningsTest {
 
     @Test
-    void eachSubjectIsLoggedOncePerMinute() {
+    void repeatedWarningIsLoggedOncePerMinutePerSubject() {
         AtomicLong nanos = new AtomicLong();
         RepeatedWarnings warnings = new RepeatedWarnings(nanos::get);
         assertEquals("first", warnings.filter("a", "first"));

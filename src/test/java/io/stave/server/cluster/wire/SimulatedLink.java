@@ -14,26 +14,26 @@ public final class SimulatedLink {
     private final long accepted;
 
     /** Creates a link, given the current time at each end. */
-    public SimulatedLink(long here, long there) {
-        clock = new RemoteClock(here);
-        accepted = there;
+    public SimulatedLink(long localNanos, long remoteNanos) {
+        clock = new RemoteClock(localNanos);
+        accepted = remoteNanos;
     }
 
     /** The deadline of a request sent now, by the remote clock, or 0 if it has none. */
-    public long until(Message request, long millis, long here) {
+    public long until(Message request, long millis, long localNanos) {
         long nanos = PeerLink.maxTransitNanos(request, millis);
-        return nanos == 0 ? 0 : accepted + clock.at(here + nanos);
+        return nanos == 0 ? 0 : accepted + clock.at(localNanos + nanos);
     }
 
     /**
      * Handles a response.
      *
-     * @param asked when the request was sent
-     * @param there the remote time at which the response was sent
+     * @param sentAt when the request was sent
+     * @param remoteNanos the remote time at which the response was sent
      */
-    public void answered(Message answer, long asked, long there, long here, PeerLink.Callback callback) {
-        boolean isLate = clock.isLate(there - accepted, asked, here);
-        clock.observe(there - accepted, here);
+    public void answered(Message answer, long sentAt, long remoteNanos, long localNanos, PeerLink.Callback callback) {
+        boolean isLate = clock.isLate(remoteNanos - accepted, sentAt, localNanos);
+        clock.observe(remoteNanos - accepted, localNanos);
         if (isLate) {
             callback.accept(null, new LateResponseException(answer));
         } else {
@@ -42,8 +42,8 @@ public final class SimulatedLink {
     }
 
     /** Handles any other message, sent at the given remote time. */
-    public void heard(long there, long here) {
-        clock.observe(there - accepted, here);
+    public void heard(long remoteNanos, long localNanos) {
+        clock.observe(remoteNanos - accepted, localNanos);
     }
 
     /** The exception for a request that was not executed and never will be. */

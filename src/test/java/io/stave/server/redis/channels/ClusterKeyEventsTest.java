@@ -63,7 +63,7 @@ class ClusterKeyEventsTest {
             until(() -> call(node, "SET", "ready", node).equals("+OK"));
         }
         try (ClusterClient client = new ClusterClient(directory.resolve("0"))) {
-            TestNodes.insist(() -> client.split(2));
+            TestNodes.retryUntilAccepted(() -> client.split(2));
         }
         until(() -> call(0, "CLUSTER", "INFO").contains("cluster_size:2"));
         assertEquals("+OK", call(0, "CONFIG", "SET", "notify-keyspace-events", "E$x"));
