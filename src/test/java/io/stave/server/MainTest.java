@@ -20,7 +20,7 @@ class MainTest {
 
     /** Netty logs a warning both for a missing network card and for a machine id that it cannot parse. */
     @Test
-    void nettyNeedsNoNetworkInterface() {
+    void nettyMachineIdIsPresetSoNoNetworkInterfaceIsNeeded() {
         Properties system = new Properties();
         Main.prepareLog(system);
         assertEquals(6, MacAddressUtil.parseMAC(system.getProperty("io.netty.machineId")).length);
@@ -28,7 +28,7 @@ class MainTest {
 
     @Test
     @EnabledForJreRange(minVersion = 24)
-    void startingAClusterNodePrintsNoUnsafeWarning(@TempDir Path directory) throws Exception {
+    void creatingAClusterPrintsNoSunMiscUnsafeWarning(@TempDir Path directory) throws Exception {
         String warning = "sun.misc.Unsafe";
         assertTrue(createCluster(directory.resolve("a"), "--sun-misc-unsafe-memory-access=warn")
                 .contains(warning));

@@ -24,34 +24,34 @@ class AdmissionTransportTest {
 
     private static final int LENGTH = 1 << 20;
 
-    /** Records the most that is read before the event loop moves on to other connections. */
+    /** Records the maximum number of bytes read before the event loop moves on to other connections. */
     private static final class Reader extends ChannelInboundHandlerAdapter {
-        private final CompletableFuture<Integer> most = new CompletableFuture<>();
-        private int inTurn;
-        private int longest;
+        private final CompletableFuture<Integer> maxRead = new CompletableFuture<>();
+        private int bytesThisRound;
+        private int maxBytesPerRound;
         private int all;
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
             ByteBuf bytes = (ByteBuf) message;
-            inTurn += bytes.readableBytes();
+            bytesThisRound += bytes.readableBytes();
             all += bytes.readableBytes();
             bytes.release();
         }
 
         @Override
         public void channelReadComplete(ChannelHandlerContext context) {
-            longest = Math.max(longest, inTurn);
-            inTurn = 0;
+            maxBytesPerRound = Math.max(maxBytesPerRound, bytesThisRound);
+            bytesThisRound = 0;
             if (all == LENGTH) {
-                most.complete(longest);
+                maxRead.complete(maxBytesPerRound);
             }
         }
     }
 
     /** The limit must apply from the first burst, because Netty keeps a connection's initial read strategy. */
     @Test
-    void largeBurstsAreReadIncrementally() throws Exception {
+    void largeBurstFromAClientIsReadInSmallIncrements() throws Exception {
         ConnectionLimiter connections = new ConnectionLimiter(10, List.of(), new SimpleMeterRegistry());
         AdmissionTransport transport = new AdmissionTransport(connections, false);
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
@@ -68,8 +68,8 @@ class AdmissionTransportTest {
             transport.httpAt(port);
             try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
                 client.getOutputStream().write(new byte[LENGTH]);
-                int most = reader.most.get();
-                assertTrue(most <= 2 << 10, "read " + most + " bytes at a time");
+                int maxRead = reader.maxRead.get();
+                assertTrue(maxRead <= 2 << 10, "read " + maxRead + " bytes at a time");
                 assertEquals(LENGTH, reader.all);
             }
         } finally {

@@ -42,7 +42,7 @@ class ConnectionLimitTest {
         return socket;
     }
 
-    private String ask(int port, String request) throws IOException {
+    private String send(int port, String request) throws IOException {
         try (Socket socket = connect(port)) {
             socket.getOutputStream().write(request.getBytes(ISO_8859_1));
             return new String(socket.getInputStream().readAllBytes(), ISO_8859_1);
@@ -55,61 +55,61 @@ class ConnectionLimitTest {
     }
 
     private String get(int port, String path, String accept) {
-        String answer = "";
-        for (int i = 0; i < 3 && !answer.startsWith("HTTP"); i++) {
+        String response = "";
+        for (int i = 0; i < 3 && !response.startsWith("HTTP"); i++) {
             try {
-                answer = ask(port, "GET " + path + " HTTP/1.1\r\nHost: localhost\r\nAccept: " + accept + "\r\n\r\n");
+                response = send(port, "GET " + path + " HTTP/1.1\r\nHost: localhost\r\nAccept: " + accept + "\r\n\r\n");
             } catch (IOException e) {
-                answer = e.toString();
+                response = e.toString();
             }
         }
-        return answer;
+        return response;
     }
 
     /** Opens uploading and idle connections. Every other idle one has sent half a request. */
-    private void hold(int port, int uploads, int silent) throws IOException {
+    private void hold(int port, int uploads, int idle) throws IOException {
         for (int i = 0; i < uploads; i++) {
             connect(port).getOutputStream().write(UPLOAD.getBytes(ISO_8859_1));
         }
-        for (int i = 0; i < silent; i++) {
+        for (int i = 0; i < idle; i++) {
             connect(port).getOutputStream().write(UPLOAD.getBytes(ISO_8859_1), 0, i % 2 * 9);
         }
     }
 
-    private void assertOnlyProbesAreAnswered(int port) {
+    private void assertOnlyProbesAreServed(int port) {
         for (String path : List.of("/livez", "/readyz")) {
-            String answer = get(port, path);
-            assertTrue(answer.startsWith("HTTP/1.1 200"), answer);
+            String response = get(port, path);
+            assertTrue(response.startsWith("HTTP/1.1 200"), response);
         }
-        String refusal = get(port, "/kv/a");
-        assertTrue(refusal.startsWith("HTTP/1.1 503"), refusal);
-        assertTrue(refusal.contains("--max-connections"), refusal);
+        String error = get(port, "/kv/a");
+        assertTrue(error.startsWith("HTTP/1.1 503"), error);
+        assertTrue(error.contains("--max-connections"), error);
         String events = get(port, "/api/v1/changes", "text/event-stream");
         assertTrue(events.startsWith("HTTP/1.1 200") && events.contains("\nretry: 1000\n"), events);
     }
 
     @Test
-    void probesAreServedAtTheConnectionLimit() throws IOException {
+    void healthProbesAreServedAtTheConnectionLimit() throws IOException {
         try (Server server = TestServer.in(directory).maxConnections(2).start()) {
             hold(server.httpPort(), 2, 100);
-            assertOnlyProbesAreAnswered(server.httpPort());
+            assertOnlyProbesAreServed(server.httpPort());
             release();
         }
     }
 
     @Test
-    void redisClientsGetTheMaxClientsError() throws IOException {
+    void redisClientOverTheConnectionLimitGetsTheMaxClientsError() throws IOException {
         try (Server server = TestServer.in(directory).maxConnections(2).start()) {
             hold(server.redisPort(), 0, 2);
             for (int i = 0; i < 20; i++) {
-                assertEquals("-ERR max number of clients reached\r\n", ask(server.redisPort(), ""));
+                assertEquals("-ERR max number of clients reached\r\n", send(server.redisPort(), ""));
             }
             release();
         }
     }
 
     @Test
-    void storeAndProbesWorkWithFewFileDescriptors() throws Exception {
+    void writesAndHealthProbesSucceedUnderALowFileDescriptorLimit() throws Exception {
         Process server = new ProcessBuilder(
                         "sh",
                         "-c",
@@ -142,7 +142,7 @@ class ConnectionLimitTest {
                 connect(redis);
             }
             hold(http, 200, 0);
-            assertOnlyProbesAreAnswered(http);
+            assertOnlyProbesAreServed(http);
             client.getOutputStream().write("SET a b\r\n".getBytes(ISO_8859_1));
             assertEquals("+OK\r\n", new String(client.getInputStream().readNBytes(5), ISO_8859_1));
         } finally {

@@ -20,7 +20,7 @@ class ConnectionLimiterTest {
         return new ConnectionLimiter(10, List.of(networks), new SimpleMeterRegistry());
     }
 
-    private static boolean isTaken(ConnectionLimiter connections, String address) throws IOException {
+    private static boolean isAccepted(ConnectionLimiter connections, String address) throws IOException {
         InetAddress from = InetAddress.getByName(address);
         EmbeddedChannel channel = new EmbeddedChannel() {
             @Override
@@ -28,9 +28,9 @@ class ConnectionLimiterTest {
                 return new InetSocketAddress(from, 1);
             }
         };
-        boolean taken = connections.accept(channel, false);
+        boolean accepted = connections.accept(channel, false);
         channel.close();
-        return taken;
+        return accepted;
     }
 
     @Test
@@ -47,12 +47,12 @@ class ConnectionLimiterTest {
     void onlyAllowedNetworksMayConnect() throws IOException {
         ConnectionLimiter some = connections("10.0.0.0/8", "192.168.1.7", "fd00::/16");
         for (String address : List.of("10.0.0.1", "10.255.255.255", "192.168.1.7", "fd00::1")) {
-            assertTrue(isTaken(some, address), address);
+            assertTrue(isAccepted(some, address), address);
         }
         for (String address : List.of("11.0.0.1", "9.255.255.255", "192.168.1.8", "127.0.0.1", "fd01::1", "::1")) {
-            assertFalse(isTaken(some, address), address);
+            assertFalse(isAccepted(some, address), address);
         }
-        assertTrue(isTaken(connections(), "11.0.0.1"));
+        assertTrue(isAccepted(connections(), "11.0.0.1"));
         for (String wrong : List.of("10.0.0.0/33", "10.0.0.0/-1", "10.0.0.0/x", "")) {
             assertThrows(IllegalArgumentException.class, () -> connections(wrong), wrong);
         }

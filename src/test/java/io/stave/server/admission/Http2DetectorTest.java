@@ -65,43 +65,43 @@ class Http2DetectorTest {
     }
 
     /** Requests a missing key until another connection has been idle long enough to be evicted. */
-    private String askUntilServed() throws Exception {
-        String answer = REFUSED;
-        while (answer.equals(REFUSED)) {
+    private String retryUntilServed() throws Exception {
+        String response = REFUSED;
+        while (response.equals(REFUSED)) {
             try (Socket next = connect()) {
-                answer = new String(
+                response = new String(
                         send(next, PROBE.replace("/livez", "/kv/none"), 3).readNBytes(12), ISO_8859_1);
             }
         }
-        return answer;
+        return response;
     }
 
     @Test
-    void prefaceMayArriveByteByByte() throws Exception {
+    void protocolIsDetectedEvenIfTheFirstBytesArriveSplit() throws Exception {
         for (int first = 1; first < 30; first += 3) {
             try (Socket socket = connect()) {
                 assertEquals(SETTINGS, send(socket, PREFACE, first).readNBytes(9)[TYPE]);
             }
             try (Socket socket = connect()) {
                 String put = "PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\nConnection: close\r\n\r\nx";
-                String answer = new String(send(socket, put, first).readAllBytes(), ISO_8859_1);
-                assertTrue(answer.startsWith("HTTP/1.1 200 OK"), answer);
+                String response = new String(send(socket, put, first).readAllBytes(), ISO_8859_1);
+                assertTrue(response.startsWith("HTTP/1.1 200 OK"), response);
             }
         }
     }
 
     @Test
-    void http1ConnectionIsNotUpgraded() throws Exception {
+    void h2cUpgradeRequestIsServedAsHttp1() throws Exception {
         try (Socket socket = connect()) {
             String get = "GET /livez HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade, HTTP2-Settings\r\n"
                     + "Upgrade: h2c\r\nHTTP2-Settings: AAMAAABkAAQCAAAAAAIAAAAA\r\n\r\n";
-            String answer = new String(send(socket, get, 3).readNBytes(15), ISO_8859_1);
-            assertEquals("HTTP/1.1 200 OK", answer);
+            String response = new String(send(socket, get, 3).readNBytes(15), ISO_8859_1);
+            assertEquals("HTTP/1.1 200 OK", response);
         }
     }
 
     @Test
-    void silentConnectionsCountTowardsTheLimit() throws Exception {
+    void connectionsThatSendNothingCountTowardsTheConnectionLimit() throws Exception {
         server.close();
         server = TestServer.in(directory).maxConnections(2).start();
         try (Socket silent = connect();
@@ -116,19 +116,19 @@ class Http2DetectorTest {
     }
 
     @Test
-    void idleConnectionIsEvictedAtTheLimit() throws Exception {
+    void idleConnectionIsEvictedAtTheConnectionLimit() throws Exception {
         server.close();
         server = TestServer.in(directory).maxConnections(2).start();
         try (Socket silent = connect();
                 Socket used = connect()) {
             assertEquals("HTTP/1.1 200", new String(send(used, PROBE, 3).readNBytes(12), ISO_8859_1));
-            assertEquals("HTTP/1.1 404", askUntilServed());
+            assertEquals("HTTP/1.1 404", retryUntilServed());
             assertEquals(-1, silent.getInputStream().read());
         }
     }
 
     @Test
-    void clientThatDoesNotReadIsEvictedAtTheLimit() throws Exception {
+    void clientThatDoesNotReadIsEvictedAtTheConnectionLimit() throws Exception {
         String host = " HTTP/1.1\r\nHost: localhost\r\n";
         int length = 1 << 20;
         try (Socket writer = connect()) {
@@ -148,7 +148,7 @@ class Http2DetectorTest {
                     greedy.add(next);
                 }
             }
-            assertEquals("HTTP/1.1 404", askUntilServed());
+            assertEquals("HTTP/1.1 404", retryUntilServed());
         } finally {
             for (Socket socket : greedy) {
                 socket.close();

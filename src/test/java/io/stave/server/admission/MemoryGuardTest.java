@@ -69,16 +69,16 @@ class MemoryGuardTest {
     }
 
     @Test
-    void connectionsHoldingUnaccountedMemoryAreClosed(@TempDir Path data, @TempDir Path logs)
+    void connectionsAreClosedWhenTheHeapIsNearlyFull(@TempDir Path data, @TempDir Path logs)
             throws IOException, InterruptedException {
         Path log = logs.resolve("log");
         Process process = start(Hoard.class, data, log);
         try {
-            assumeTrue(process.waitFor(60, TimeUnit.SECONDS), "collecting garbage took all the time there was");
-            List<String> said = Files.readAllLines(log);
-            assertTrue(said.contains("CLOSED -1"), said::toString);
-            assertTrue(said.stream().anyMatch(words -> words.contains("nearly used up")), said::toString);
-            assertEquals(0, process.exitValue(), said::toString);
+            assumeTrue(process.waitFor(60, TimeUnit.SECONDS), "the child JVM timed out in garbage collection");
+            List<String> output = Files.readAllLines(log);
+            assertTrue(output.contains("CLOSED -1"), output::toString);
+            assertTrue(output.stream().anyMatch(line -> line.contains("nearly used up")), output::toString);
+            assertEquals(0, process.exitValue(), output::toString);
         } finally {
             process.destroyForcibly().waitFor();
         }
@@ -105,11 +105,11 @@ class MemoryGuardTest {
         Path log = logs.resolve("log");
         Process process = start(Leak.class, data, log);
         try {
-            assumeTrue(process.waitFor(40, TimeUnit.SECONDS), "collecting garbage took all the time there was");
-            List<String> said = Files.readAllLines(log);
-            assertTrue(said.contains("READY"), said::toString);
+            assumeTrue(process.waitFor(40, TimeUnit.SECONDS), "the child JVM timed out in garbage collection");
+            List<String> output = Files.readAllLines(log);
+            assertTrue(output.contains("READY"), output::toString);
             assertEquals(3, process.exitValue());
-            assertTrue(said.stream().anyMatch(words -> words.contains("no memory left")), said::toString);
+            assertTrue(output.stream().anyMatch(line -> line.contains("no memory left")), output::toString);
         } finally {
             process.destroyForcibly().waitFor();
         }

@@ -75,14 +75,14 @@ abstract class BackupContract {
         }
     }
 
-    final BackupCreator.Result back(Node node, Duration keep) {
+    final BackupCreator.Result backUp(Node node, Duration keep) {
         try (Repository repository = repository()) {
             return BackupCreator.run(repository, node, keep, QUIET);
         }
     }
 
-    final BackupCreator.Result back(Node node) {
-        return back(node, Duration.ZERO);
+    final BackupCreator.Result backUp(Node node) {
+        return backUp(node, Duration.ZERO);
     }
 
     final Map<String, String> restored(String id) throws IOException {
@@ -100,7 +100,7 @@ abstract class BackupContract {
     }
 
     /** Backdates the files in the target. */
-    final void age(Duration time) throws IOException {
+    final void backdate(Duration time) throws IOException {
         try (Stream<Path> all = Files.walk(root())) {
             for (Path file : all.filter(Files::isRegularFile).toList()) {
                 Files.setLastModifiedTime(
@@ -126,7 +126,7 @@ abstract class BackupContract {
         }
     }
 
-    final void sweep() {
+    final void collectGarbage() {
         try (Repository repository = repository()) {
             repository.collectGarbage();
         }
@@ -136,9 +136,9 @@ abstract class BackupContract {
     void backupsAreCompleteAndIncremental() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one").write("MANIFEST", "first");
         Files.writeString(node.data.resolve("tokens"), "token");
-        BackupCreator.Result first = back(node);
+        BackupCreator.Result first = backUp(node);
         node.write("2.seg", "two").write("MANIFEST", "second");
-        BackupCreator.Result second = back(node);
+        BackupCreator.Result second = backUp(node);
         assertEquals(3, first.files());
         assertEquals(2, second.files());
         assertEquals(List.of(first.id(), second.id()), list());
@@ -149,18 +149,18 @@ abstract class BackupContract {
     }
 
     @Test
-    void sameNameWithDifferentContentIsNotDeduplicated() throws IOException {
+    void filesWithTheSameNameButDifferentContentAreStoredSeparately() throws IOException {
         Node one = new Node("a", SERVER).write("1.seg", "one").write("2.seg", "both");
         Node other = new Node("b", SERVER).write("1.seg", "two").write("2.seg", "both");
-        BackupCreator.Result first = back(one);
-        BackupCreator.Result second = back(other);
+        BackupCreator.Result first = backUp(one);
+        BackupCreator.Result second = backUp(other);
         assertEquals(1, second.files());
         assertEquals("one", restored(first.id()).get("store/1.seg"));
         assertEquals("two", restored(second.id()).get("store/1.seg"));
     }
 
     @Test
-    void checkpointReplacedDuringBackupIsRetaken() throws IOException {
+    void backupRestartsIfItsCheckpointIsReplacedMeanwhile() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one").write("MANIFEST", "first");
         AtomicBoolean replaced = new AtomicBoolean();
         try (Repository repository = repository()) {
@@ -179,20 +179,20 @@ abstract class BackupContract {
     }
 
     @Test
-    void damagedBackupIsReportedAndRepairedByTheNextOne() throws IOException {
+    void corruptBackupIsReportedAndRepairedByTheNextBackup() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one");
-        String first = back(node).id();
+        String first = backUp(node).id();
         node.write("2.seg", "two");
-        String second = back(node).id();
+        String second = backUp(node).id();
         Files.writeString(files("two").get(0), "owt");
         try (Repository repository = repository()) {
             Map<String, String> damages = BackupVerifier.run(repository, repository.list(), QUIET);
             assertEquals(Set.of(second), damages.keySet());
             assertTrue(damages.get(second).contains("store/2.seg"), damages.toString());
         }
-        BackupException refusal = assertThrows(BackupException.class, () -> restored(second));
-        assertEquals(Reason.DAMAGED, refusal.reason());
-        back(node);
+        BackupException error = assertThrows(BackupException.class, () -> restored(second));
+        assertEquals(Reason.DAMAGED, error.reason());
+        backUp(node);
         try (Repository repository = repository()) {
             assertEquals(Map.of(), BackupVerifier.run(repository, repository.list(), QUIET));
         }
@@ -202,9 +202,9 @@ abstract class BackupContract {
 
     /** The disk or connection may have been at fault, and there may be no other backup. */
     @Test
-    void fileOnceFoundDamagedIsCheckedAgain() throws IOException {
+    void backupVerifiesAgainOnceItsCorruptFileIsFixed() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one");
-        String id = back(node).id();
+        String id = backUp(node).id();
         Path file = files("one").get(0);
         Files.writeString(file, "eno");
         assertThrows(BackupException.class, () -> restored(id));
@@ -216,60 +216,60 @@ abstract class BackupContract {
     }
 
     @Test
-    void onlyFilesOfDeletedBackupsAreCollectedAfterADay() throws IOException {
+    void filesOfADeletedBackupAreGarbageCollectedAfterADay() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one").write("2.seg", "two");
-        String first = back(node).id();
+        String first = backUp(node).id();
         Files.delete(node.data.resolve("checkpoint/1.seg"));
-        String second = back(node).id();
+        String second = backUp(node).id();
         try (Repository repository = repository()) {
             repository.delete(first);
         }
-        sweep();
+        collectGarbage();
         assertEquals(List.of(second), list());
         assertEquals(1, files("one").size());
-        age(Duration.ofHours(25));
-        sweep();
+        backdate(Duration.ofHours(25));
+        collectGarbage();
         assertEquals(0, files("one").size());
         assertEquals(Map.of("store/2.seg", "two"), restored(second));
         assertEquals(List.of(second), list());
     }
 
     @Test
-    void backupsExpireExceptTheNewestOfEachServer() throws IOException {
+    void expiredBackupsAreDeletedExceptTheNewestOfEachServer() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one");
         Node other = new Node("b", "ffffffff").write("1.seg", "other");
-        String old = back(node, Duration.ofDays(2)).id();
-        String alone = back(other, Duration.ofDays(2)).id();
-        age(Duration.ofDays(3));
-        String next = back(node, Duration.ofDays(2)).id();
-        sweep();
+        String old = backUp(node, Duration.ofDays(2)).id();
+        String alone = backUp(other, Duration.ofDays(2)).id();
+        backdate(Duration.ofDays(3));
+        String next = backUp(node, Duration.ofDays(2)).id();
+        collectGarbage();
         assertFalse(list().contains(old));
         assertEquals(Set.of(alone, next), Set.copyOf(list()));
-        age(Duration.ofDays(9));
-        sweep();
+        backdate(Duration.ofDays(9));
+        collectGarbage();
         assertEquals("other", restored(alone).get("store/1.seg"));
         assertEquals("one", restored(next).get("store/1.seg"));
     }
 
     /** The target rejects all writes, because more backups will follow the one that did not fit. */
     @Test
-    void fullTargetDropsExpiredBackupsButNotTheNewestGoodOne() throws IOException {
+    void fullBackupTargetDropsExpiredBackupsExceptTheNewestValidOne() throws IOException {
         Duration hour = Duration.ofHours(1);
         Node node = new Node("a", SERVER).write("1.seg", "one");
-        String old = back(node, hour).id();
-        String good = back(node.write("1.seg", "two"), hour).id();
-        String damaged = back(node.write("1.seg", "three"), hour).id();
+        String old = backUp(node, hour).id();
+        String good = backUp(node.write("1.seg", "two"), hour).id();
+        String damaged = backUp(node.write("1.seg", "three"), hour).id();
         Files.delete(files("three").get(0));
-        age(Duration.ofDays(3));
+        backdate(Duration.ofDays(3));
         fill();
-        backToFullTarget();
+        backUpToFullTarget();
         assertEquals(List.of(good, damaged), list());
-        assertEquals(List.of(), files("one"), "the space of " + old);
+        assertEquals(List.of(), files("one"), "the space should be reclaimed from " + old);
         assertEquals(Map.of("store/1.seg", "two"), restored(good));
     }
 
     /** Runs a backup that fails for lack of space, which triggers the deletion of old ones. */
-    void backToFullTarget() {
+    void backUpToFullTarget() {
         try (Repository repository = Repository.open(address(), false)) {
             BackupException full = new BackupException(Reason.FULL, "no space left");
             assertThrows(
@@ -288,10 +288,10 @@ abstract class BackupContract {
     void fill() {}
 
     @Test
-    void filesInUseSurviveConcurrentDeletion() throws IOException {
+    void filesReusedByARunningBackupSurviveGarbageCollection() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one");
-        String first = back(node).id();
-        age(Duration.ofDays(9));
+        String first = backUp(node).id();
+        backdate(Duration.ofDays(9));
         node.write("2.seg", "two");
         AtomicBoolean deleted = new AtomicBoolean();
         try (Repository repository = repository()) {
@@ -301,36 +301,36 @@ abstract class BackupContract {
                     repository.collectGarbage();
                 }
             });
-            sweep();
+            collectGarbage();
             assertEquals(List.of(second.id()), list());
-            assertEquals(1, second.files(), "the other one was there all the time");
+            assertEquals(1, second.files(), "the existing file should be reused");
             assertEquals(Map.of("store/1.seg", "one", "store/2.seg", "two"), restored(second.id()));
         }
     }
 
     @Test
-    void longRunningBackupAnnouncesTheFilesItNeeds() throws IOException {
+    void filesReservedByARunningBackupAreNotGarbageCollected() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one");
-        BackupCreator.Result first = back(node);
+        BackupCreator.Result first = backUp(node);
         try (Repository repository = repository()) {
             repository.announce("run", first.backup());
             repository.delete(first.id());
         }
-        age(Duration.ofHours(25));
+        backdate(Duration.ofHours(25));
         try (Repository repository = repository()) {
             repository.announce("run", first.backup());
         }
-        sweep();
+        collectGarbage();
         assertEquals(1, files("one").size());
-        age(Duration.ofHours(25));
-        sweep();
+        backdate(Duration.ofHours(25));
+        collectGarbage();
         assertEquals(0, files("one").size());
     }
 
     @Test
-    void filesOfAnInterruptedLongBackupAreKept() throws IOException {
+    void filesUploadedByAnInterruptedBackupAreReused() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one").write("2.seg", "two");
-        BackupCreator.Result first = back(node);
+        BackupCreator.Result first = backUp(node);
         try (Stream<Path> all = Files.walk(root())) {
             for (Path file :
                     all.filter(file -> file.toString().contains(first.id())).toList()) {
@@ -338,27 +338,27 @@ abstract class BackupContract {
             }
         }
         assertEquals(List.of(), list());
-        age(Duration.ofHours(9));
+        backdate(Duration.ofHours(9));
         try (Repository repository = repository()) {
             repository.announce("run", first.backup());
         }
-        assertEquals(0, back(node).files());
+        assertEquals(0, backUp(node).files());
     }
 
     @Test
-    void targetWithForeignFilesIsRejected() throws IOException {
+    void backupTargetContainingUnrelatedFilesIsRejected() throws IOException {
         Files.createDirectories(root());
         Files.writeString(root().resolve("prefix%2Fphoto"), "");
-        BackupException refusal = assertThrows(BackupException.class, this::repository);
-        assertEquals(Reason.FOREIGN, refusal.reason());
+        BackupException error = assertThrows(BackupException.class, this::repository);
+        assertEquals(Reason.FOREIGN, error.reason());
     }
 
     @Test
-    void largeFilesRoundTrip() throws IOException {
+    void largeFileIsBackedUpAndRestoredIntact() throws IOException {
         byte[] content = new byte[S3Target.PART_BYTES * 2 + 17];
         new Random(1).nextBytes(content);
         Node node = new Node("a", SERVER).write("1.seg", content);
-        String id = back(node).id();
+        String id = backUp(node).id();
         try (Repository repository = repository()) {
             assertEquals(Map.of(), BackupVerifier.run(repository, List.of(id), QUIET));
             Path data = directory.resolve("restored");
@@ -368,9 +368,9 @@ abstract class BackupContract {
     }
 
     @Test
-    void interruptedRestoreResumesAndBlocksServerStart() throws IOException {
+    void interruptedRestoreIsMarkedIncompleteAndCanBeResumed() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one").write("2.seg", "two");
-        String id = back(node).id();
+        String id = backUp(node).id();
         Path data = directory.resolve("new");
         Path lost = files("two").get(0);
         byte[] content = Files.readAllBytes(lost);
@@ -394,8 +394,8 @@ abstract class BackupContract {
     }
 
     @Test
-    void backupIdContainsItsTimestamp() throws IOException {
-        BackupCreator.Result result = back(new Node("a", SERVER).write("1.seg", "one"));
+    void backupIdEncodesItsTimestampAndServerId() throws IOException {
+        BackupCreator.Result result = backUp(new Node("a", SERVER).write("1.seg", "one"));
         Instant time = result.backup().time();
         assertEquals(time.toEpochMilli(), Backup.time(result.id()).toEpochMilli());
         assertEquals(SERVER, Backup.server(result.id()));

@@ -26,12 +26,13 @@ class BackupSchedulerTest {
     private static final Duration HOUR = Duration.ofHours(1);
 
     /** The nodes that were asked for a checkpoint. */
-    private final BlockingQueue<String> asked = new LinkedBlockingQueue<>();
+    private final BlockingQueue<String> checkpointRequests = new LinkedBlockingQueue<>();
 
     @TempDir
     private Path directory;
 
-    private record Member(String node, boolean leads, Path data, BlockingQueue<String> asked) implements BackupSource {
+    private record Member(String node, boolean leads, Path data, BlockingQueue<String> checkpointRequests)
+            implements BackupSource {
         @Override
         public String server() {
             return "0123abcd";
@@ -44,13 +45,13 @@ class BackupSchedulerTest {
 
         @Override
         public Checkpoint take() {
-            asked.add(node);
+            checkpointRequests.add(node);
             return new Checkpoint(data, data, 1, server(), node);
         }
     }
 
     private Member member(String name, boolean leads) throws IOException {
-        return new Member(name, leads, Files.createDirectories(directory.resolve(name)), asked);
+        return new Member(name, leads, Files.createDirectories(directory.resolve(name)), checkpointRequests);
     }
 
     /** Records a backup of the given age by a node. */
@@ -75,14 +76,14 @@ class BackupSchedulerTest {
                         new BackupScheduler.Plan(target(), HOUR, HOUR.multipliedBy(9)),
                         member(name, name.equals("b"))));
             }
-            return asked.take();
+            return checkpointRequests.take();
         } finally {
             schedules.forEach(BackupScheduler::close);
         }
     }
 
     @Test
-    void leaderTakesTheFirstBackup() throws Exception {
+    void leaderTakesTheFirstScheduledBackup() throws Exception {
         assertEquals("b", next());
     }
 
@@ -93,7 +94,7 @@ class BackupSchedulerTest {
     }
 
     @Test
-    void leaderTakesOverFromALateNode() throws Exception {
+    void leaderTakesTheBackupIfTheAssignedNodeIsOverdue() throws Exception {
         backup("d", HOUR.plusMinutes(45));
         assertEquals("b", next());
     }
@@ -112,7 +113,7 @@ class BackupSchedulerTest {
     /** A future may be cancelled, or a class may be missing after its jar was replaced. */
     @Test
     @Timeout(600)
-    void scheduleSurvivesAnyFailure() throws Exception {
+    void backupScheduleContinuesAfterUncheckedExceptionsAndErrors() throws Exception {
         BlockingQueue<String> failing = new LinkedBlockingQueue<>() {
             private static final long serialVersionUID = 1L;
 
@@ -148,7 +149,7 @@ class BackupSchedulerTest {
 
     @Test
     @Timeout(60)
-    void ageIsInfiniteIfTheTargetNeverWorked() throws Exception {
+    void backupAgeIsInfiniteIfNoBackupEverSucceeded() throws Exception {
         BackupScheduler.Plan plan = new BackupScheduler.Plan(target(), HOUR, HOUR);
         Files.writeString(directory.resolve("target"), "not a directory");
         try (BackupScheduler schedule = BackupScheduler.start(plan, member("a", true))) {
@@ -162,7 +163,7 @@ class BackupSchedulerTest {
     /** Its disk may have been unmounted; a new directory in its place would look healthy. */
     @Test
     @Timeout(600)
-    void vanishedTargetIsNotReinitialized() throws Exception {
+    void backupTargetThatDisappearedIsReportedInsteadOfRecreated() throws Exception {
         Duration second = Duration.ofSeconds(1);
         try (BackupScheduler schedule =
                 BackupScheduler.start(new BackupScheduler.Plan(target(), second, HOUR), member("a", true))) {
@@ -180,9 +181,9 @@ class BackupSchedulerTest {
     /** Simulates a network mount whose server is down: the blocked thread cannot report the failure. */
     @Test
     @Timeout(600)
-    void unresponsiveTargetCountsAsAFailure() throws Exception {
+    void hungBackupTargetCountsAsAFailedBackup() throws Exception {
         Path pipe = Files.createDirectories(directory.resolve("target")).resolve("stave-backups");
-        assumeTrue(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor() == 0, "there is no mkfifo");
+        assumeTrue(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor() == 0, "mkfifo is not available");
         BackupScheduler.Plan plan = new BackupScheduler.Plan(target(), HOUR, HOUR);
         try (BackupScheduler schedule =
                 BackupScheduler.start(plan, member("a", true), new TargetWatchdog(Duration.ofMillis(100)))) {

@@ -69,7 +69,7 @@ class DirectoryBackupTest extends BackupContract {
 
     /** Each shard still contained the other shard's keys, with stale values. */
     @Test
-    void firstReleaseShardsAreMergedIntoOneStore() throws IOException {
+    void shardedBackupOfTheFirstReleaseRestoresAsOneStore() throws IOException {
         try (InputStream archive = Files.newInputStream(SHARDS);
                 ZipInputStream files = new ZipInputStream(archive)) {
             for (ZipEntry file = files.getNextEntry(); file != null; file = files.getNextEntry()) {
@@ -100,7 +100,7 @@ class DirectoryBackupTest extends BackupContract {
     }
 
     @Test
-    void backupsOfANewerReleaseAreRefused() throws IOException {
+    void backupInANewerFormatIsRejected() throws IOException {
         Files.createDirectories(root());
         Files.writeString(root().resolve("stave-backups"), "Backups of Stave, format 2\n");
         assertEquals(
@@ -113,7 +113,7 @@ class DirectoryBackupTest extends BackupContract {
     }
 
     @Test
-    void crashDuringTargetInitializationIsHarmless() throws IOException {
+    void tempFilesLeftByACrashDoNotInvalidateANewBackupTarget() throws IOException {
         Files.createDirectories(root());
         Files.createFile(root().resolve("stave-backups-" + UUID.randomUUID() + ".tmp"));
         Files.createFile(root().resolve(UUID.randomUUID() + ".tmp"));
@@ -124,8 +124,8 @@ class DirectoryBackupTest extends BackupContract {
     @Test
     void unreadableFileAffectsOnlyBackupsThatUseIt() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
-        String good = back(node).id();
-        String bad = back(node.write("2.seg", "two")).id();
+        String good = backUp(node).id();
+        String bad = backUp(node.write("2.seg", "two")).id();
         Path file = files("two").get(0);
         Files.delete(file);
         Files.createSymbolicLink(file, directory);
@@ -143,9 +143,9 @@ class DirectoryBackupTest extends BackupContract {
             Files.setOwner(
                     data, data.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody"));
         } catch (IOException e) {
-            abort("only root may do that: " + e);
+            abort("requires root: " + e);
         }
-        String id = back(new Node("a", "0123abcd").write("1.seg", "one")).id();
+        String id = backUp(new Node("a", "0123abcd").write("1.seg", "one")).id();
         try (Repository repository = repository()) {
             BackupRestorer.run(repository, repository.read(id), data, QUIET);
         }
@@ -158,7 +158,7 @@ class DirectoryBackupTest extends BackupContract {
     void backupsAndRestoredFilesAreOwnerOnly() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
         Files.writeString(node.take().data().resolve("tokens"), "token");
-        String id = back(node).id();
+        String id = backUp(node).id();
         Path data = directory.resolve("new");
         Path open = Files.createDirectory(directory.resolve("open"));
         Files.setPosixFilePermissions(open, PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -166,31 +166,31 @@ class DirectoryBackupTest extends BackupContract {
             BackupRestorer.run(repository, repository.read(id), data, QUIET);
             BackupRestorer.run(repository, repository.read(id), open, QUIET);
         }
-        assertEquals("rw-------", rights(open.resolve("tokens")));
-        assertEquals("rwx------", rights(open.resolve("store")));
+        assertEquals("rw-------", permissions(open.resolve("tokens")));
+        assertEquals("rwx------", permissions(open.resolve("store")));
         for (Path made : List.of(root(), root().resolve("files"), data, data.resolve("store"))) {
-            assertEquals("rwx------", rights(made), made.toString());
+            assertEquals("rwx------", permissions(made), made.toString());
         }
     }
 
     @Test
-    void explicitDirectoryPermissionsAreRespected() throws IOException {
+    void newDirectoriesAreOwnerOnlyUnlessTheParentExcludesOthers() throws IOException {
         Path everybody = Files.createDirectory(directory.resolve("everybody"));
         Files.setPosixFilePermissions(everybody, PosixFilePermissions.fromString("rwxr-xr-x"));
-        assertEquals("rwx------", rights(PrivateDirectory.create(everybody.resolve("a/b"))));
-        assertEquals("rwxr-xr-x", rights(PrivateDirectory.create(everybody)));
+        assertEquals("rwx------", permissions(PrivateDirectory.create(everybody.resolve("a/b"))));
+        assertEquals("rwxr-xr-x", permissions(PrivateDirectory.create(everybody)));
         Path group = Files.createDirectory(directory.resolve("group"));
         Files.setPosixFilePermissions(group, PosixFilePermissions.fromString("rwxr-x---"));
-        assertEquals("rwxr-x---", rights(PrivateDirectory.create(group.resolve("a/b"))));
+        assertEquals("rwxr-x---", permissions(PrivateDirectory.create(group.resolve("a/b"))));
     }
 
-    private static String rights(Path path) throws IOException {
+    private static String permissions(Path path) throws IOException {
         return PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
     }
 
     /** Otherwise, restoring a backup could write anywhere on the machine. */
     @Test
-    void pathsOutsideTheDataDirectoryAreRejected() {
+    void backupManifestWithAPathOutsideTheDataDirectoryIsRejected() {
         for (String path : List.of("../x", "/x", "store/../../x", "")) {
             String document = "{\"format\":1,\"files\":[{\"path\":\"" + path + "\"}]}";
             assertThrows(BackupException.class, () -> Backup.read(document.getBytes()), path);
@@ -199,15 +199,15 @@ class DirectoryBackupTest extends BackupContract {
 
     /** The lost entries may refer to any of the files. */
     @Test
-    void damagedManifestIsReportedAndKeepsAllFiles() throws IOException {
+    void corruptManifestIsReportedAndItsFilesAreNotGarbageCollected() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
-        String bad = back(node).id();
-        String good = back(new Node("b", "ffffffff").write("1.seg", "two")).id();
+        String bad = backUp(node).id();
+        String good = backUp(new Node("b", "ffffffff").write("1.seg", "two")).id();
         Path list = root().resolve("backups/" + bad + ".json");
         String whole = Files.readString(list);
         Files.writeString(list, whole.replace(Checksums.of("one".getBytes()), Checksums.of("two".getBytes())));
-        age(Duration.ofDays(2));
-        sweep();
+        backdate(Duration.ofDays(2));
+        collectGarbage();
         try (Repository repository = repository()) {
             Set<String> damaged =
                     BackupVerifier.run(repository, List.of(bad, good), QUIET).keySet();
@@ -219,8 +219,8 @@ class DirectoryBackupTest extends BackupContract {
     }
 
     @Test
-    void backupWithAMissingFileIsReported() throws IOException {
-        String id = back(new Node("a", "0123abcd").write("1.seg", "one")).id();
+    void backupWithAMissingFileFailsVerification() throws IOException {
+        String id = backUp(new Node("a", "0123abcd").write("1.seg", "one")).id();
         Files.delete(files("one").get(0));
         try (Repository repository = repository()) {
             assertEquals(
@@ -232,7 +232,7 @@ class DirectoryBackupTest extends BackupContract {
     @Test
     void fileDeletedDuringABackupIsUploadedAgain() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
-        back(node);
+        backUp(node);
         AtomicBoolean deleted = new AtomicBoolean();
         try (Repository repository = repository()) {
             BackupCreator.Result next = BackupCreator.run(repository, node, Duration.ZERO, (done, total) -> {
@@ -245,11 +245,11 @@ class DirectoryBackupTest extends BackupContract {
     }
 
     @Test
-    void truncatedFileIsUploadedAgain() throws IOException {
+    void truncatedFileInTheBackupTargetIsUploadedAgain() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
-        back(node);
+        backUp(node);
         Files.write(files("one").get(0), new byte[1]);
-        String next = back(node).id();
+        String next = backUp(node).id();
         assertEquals(Map.of("store/1.seg", "one"), restored(next));
     }
 
@@ -265,60 +265,60 @@ class DirectoryBackupTest extends BackupContract {
     @Test
     void filesOfDeletedBackupsAreNotReused() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
-        String first = back(node).id();
+        String first = backUp(node).id();
         try (Repository repository = repository()) {
             repository.delete(first);
         }
-        age(Duration.ofHours(9));
-        assertEquals(1, back(node).files());
+        backdate(Duration.ofHours(9));
+        assertEquals(1, backUp(node).files());
     }
 
     /** These may be garbage-collected at any time too. */
     @Test
     void filesOfExpiredBackupsAreNotReused() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
-        back(node, Duration.ofHours(1));
-        back(new Node("b", "0123abcd").write("1.seg", "two"), Duration.ofHours(1));
-        age(Duration.ofHours(9));
-        assertEquals(1, back(node).files());
+        backUp(node, Duration.ofHours(1));
+        backUp(new Node("b", "0123abcd").write("1.seg", "two"), Duration.ofHours(1));
+        backdate(Duration.ofHours(9));
+        assertEquals(1, backUp(node).files());
     }
 
     @Test
-    void backupWithoutExpiryIsKept() throws IOException {
+    void backupWithoutARetentionPeriodIsNeverDeleted() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
-        String kept = back(node).id();
-        String next = back(node.write("1.seg", "two")).id();
-        age(Duration.ofDays(900));
-        sweep();
+        String kept = backUp(node).id();
+        String next = backUp(node.write("1.seg", "two")).id();
+        backdate(Duration.ofDays(900));
+        collectGarbage();
         assertEquals(List.of(kept, next), list());
     }
 
     @Test
     void newestRemainingBackupIsKeptEvenIfExpired() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
-        String old = back(node, Duration.ofHours(1)).id();
-        String newest = back(node.write("1.seg", "two"), Duration.ofHours(1)).id();
-        age(Duration.ofDays(3));
+        String old = backUp(node, Duration.ofHours(1)).id();
+        String newest = backUp(node.write("1.seg", "two"), Duration.ofHours(1)).id();
+        backdate(Duration.ofDays(3));
         try (Repository repository = repository()) {
             repository.delete(newest);
         }
-        sweep();
+        collectGarbage();
         assertEquals(List.of(old), list());
     }
 
     /** A backup in progress may be reusing the files of the previously newest one. */
     @Test
-    void fullTargetKeepsFilesOfAJustSupersededBackup() throws IOException {
+    void fullBackupTargetKeepsTheFilesOfARecentlySupersededBackup() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
-        back(node, Duration.ofHours(1));
-        age(Duration.ofDays(3));
-        back(node.write("1.seg", "two"), Duration.ofHours(1));
-        backToFullTarget();
+        backUp(node, Duration.ofHours(1));
+        backdate(Duration.ofDays(3));
+        backUp(node.write("1.seg", "two"), Duration.ofHours(1));
+        backUpToFullTarget();
         assertEquals(1, files("one").size());
     }
 
     @Test
-    void modifiedLargeFileIsNotStoredUnderItsOldDigest() throws IOException {
+    void fileModifiedAfterHashingIsNotUploadedUnderItsOldDigest() throws IOException {
         Path file = Files.write(directory.resolve("1.seg"), new byte[2 << 20]);
         StoredFile before = StoredFile.of("store/1.seg", file);
         Files.write(file, new byte[1 << 21 | 1]);
@@ -331,10 +331,10 @@ class DirectoryBackupTest extends BackupContract {
     }
 
     @Test
-    void restoreOverwritesNeitherANodeNorTokens() throws IOException {
+    void restoreDoesNotOverwriteAClusterNodeOrExistingTokens() throws IOException {
         Node server = new Node("a", "0123abcd").write("1.seg", "one");
         Files.writeString(server.take().data().resolve("tokens"), "old");
-        String id = back(server).id();
+        String id = backUp(server).id();
         Path node = directory.resolve("node");
         Files.createDirectories(node.resolve("cluster"));
         Path known = Files.createDirectory(directory.resolve("known"));
@@ -363,8 +363,8 @@ class DirectoryBackupTest extends BackupContract {
 
     /** Each would delete the files that the other has restored. */
     @Test
-    void onlyOneProcessRestoresIntoADirectory() throws Exception {
-        String id = back(new Node("a", "0123abcd").write("1.seg", "one")).id();
+    void concurrentRestoreIntoTheSameDirectoryIsRejected() throws Exception {
+        String id = backUp(new Node("a", "0123abcd").write("1.seg", "one")).id();
         Path data = directory.resolve("new");
         Path lock = Files.createDirectories(data.resolve("restoring")).resolve("lock");
         Path java = Path.of(System.getProperty("java.home"), "bin", "java");
@@ -374,9 +374,9 @@ class DirectoryBackupTest extends BackupContract {
         try (Repository repository = repository()) {
             assertEquals("true", other.inputReader().readLine());
             Backup backup = repository.read(id);
-            BackupException refusal =
+            BackupException error =
                     assertThrows(BackupException.class, () -> BackupRestorer.run(repository, backup, data, QUIET));
-            assertEquals(Reason.FOREIGN, refusal.reason());
+            assertEquals(Reason.FOREIGN, error.reason());
         } finally {
             int unused = other.destroyForcibly().waitFor();
         }
@@ -384,10 +384,10 @@ class DirectoryBackupTest extends BackupContract {
 
     /** Otherwise, a power loss could leave a listed backup or a restored server with empty files. */
     @Test
-    void filesAreSyncedBeforeTheyAreRenamed() throws IOException {
+    void backupAndRestoreFsyncFilesBeforeRenamingThem() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
         Files.writeString(node.take().data().resolve("tokens"), "token");
-        String id = back(node).id();
+        String id = backUp(node).id();
         PowerCut disk = new PowerCut();
         BackupTarget target = new DirectoryTarget(disk.at(directory.resolve("fresh")));
         target.put("backups/list", new byte[1]);
@@ -402,9 +402,9 @@ class DirectoryBackupTest extends BackupContract {
     }
 
     @Test
-    void missingTargetOrBackupIsReported() {
-        BackupException refusal = assertThrows(BackupException.class, () -> Repository.open(address(), false));
-        assertEquals(Reason.ABSENT, refusal.reason());
+    void missingOrMalformedBackupTargetIsRejected() {
+        BackupException error = assertThrows(BackupException.class, () -> Repository.open(address(), false));
+        assertEquals(Reason.ABSENT, error.reason());
         for (String address : List.of("", "ftp://x/y", "s3://", "s3://user@bucket/x", "s3://bucket?colour=red")) {
             assertThrows(BackupException.class, () -> Repository.open(address, false), address);
         }

@@ -47,40 +47,40 @@ class RepositoryTest {
         return directory.resolve("files/" + SUM + "-run");
     }
 
-    private void sweepADayLater() throws IOException {
+    private void collectGarbageADayLater() throws IOException {
         Files.setLastModifiedTime(file(), FileTime.from(Instant.now().minus(Duration.ofHours(25))));
         repository.collectGarbage();
     }
 
-    private boolean isGood() {
+    private boolean isIntact() {
         Item file = repository.files().get(SUM).get(0);
         return repository.copy(file, OutputStream::nullOutputStream);
     }
 
     @Test
-    void verificationDetectsChangedContent() throws IOException {
-        assertTrue(isGood());
+    void verificationDetectsAModifiedBackupFile() throws IOException {
+        assertTrue(isIntact());
         Files.writeString(file(), "eno");
-        assertFalse(isGood());
+        assertFalse(isIntact());
     }
 
     /** A file left by a crash may have any content. It is deleted a day later. */
     @Test
-    void temporaryFilesAreNotListed() throws IOException {
+    void temporaryFilesAreNotListedAsBackupFiles() throws IOException {
         Files.move(file(), directory.resolve("files/" + SUM + "-run-1.tmp"));
         assertEquals(Map.of(), repository.files());
     }
 
     @Test
-    void unreferencedFilesAreCollectedAfterADay() throws IOException {
+    void unreferencedBackupFilesAreGarbageCollectedAfterADay() throws IOException {
         repository.collectGarbage();
-        assertTrue(Files.exists(file()), "a backup that is being made may need it");
+        assertTrue(Files.exists(file()), "a running backup may need the file");
         StoredFile needed = new StoredFile("store/1.seg", CONTENT.length, SUM, "");
         String id = repository.add(new Backup(Instant.now(), "0123abcd", "a", "", 1, Duration.ZERO, List.of(needed)));
-        sweepADayLater();
+        collectGarbageADayLater();
         assertEquals(Set.of(SUM), repository.files().keySet());
         Files.delete(directory.resolve("backups/" + id + ".json"));
-        sweepADayLater();
+        collectGarbageADayLater();
         assertFalse(Files.exists(file()));
     }
 }

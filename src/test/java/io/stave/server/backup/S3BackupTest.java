@@ -64,20 +64,20 @@ class S3BackupTest extends BackupContract {
 
     private Reason failure() throws IOException {
         Node node = node();
-        return assertThrows(BackupException.class, () -> back(node)).reason();
+        return assertThrows(BackupException.class, () -> backUp(node)).reason();
     }
 
     @Test
-    void transientErrorsAreRetried() throws IOException {
+    void transientS3ErrorsAreRetried() throws IOException {
         AtomicInteger requests = new AtomicInteger();
         server.fault = request -> requests.incrementAndGet() % 5 == 0 ? requests.get() % 2 == 0 ? 500 : 503 : 0;
-        String id = back(node()).id();
+        String id = backUp(node()).id();
         assertEquals(Map.of("store/1.seg", "one", "store/2.seg", "two"), restored(id));
         assertTrue(requests.get() > 10);
     }
 
     @Test
-    void errorsMapToTheirReasons() throws IOException {
+    void s3ErrorsMapToBackupFailureReasons() throws IOException {
         server.fault = request -> 503;
         assertEquals(Reason.UNREACHABLE, failure());
         server.fault = request -> request.startsWith("PUT") ? 507 : 0;
@@ -103,18 +103,18 @@ class S3BackupTest extends BackupContract {
     @Test
     void clockSkewIsNotReportedAsBadCredentials() {
         server.fault = request -> 401;
-        String refusal = assertThrows(BackupException.class, this::list).getMessage();
-        assertTrue(refusal.contains("clock") && !refusal.contains("credentials"), refusal);
+        String error = assertThrows(BackupException.class, this::list).getMessage();
+        assertTrue(error.contains("clock") && !error.contains("credentials"), error);
     }
 
     @Test
-    void backupWithoutManifestIsAbsentAndTheNextResumesIt() throws IOException {
+    void backupThatFailedBeforeItsManifestIsUnlistedButResumable() throws IOException {
         server.fault = request -> request.startsWith("PUT prefix/backups/") ? 403 : 0;
         Node node = node();
-        assertThrows(BackupException.class, () -> back(node));
+        assertThrows(BackupException.class, () -> backUp(node));
         server.fault = request -> 0;
         assertEquals(List.of(), list());
-        BackupCreator.Result next = back(node);
+        BackupCreator.Result next = backUp(node);
         assertEquals(0, next.files());
         assertEquals("two", restored(next.id()).get("store/2.seg"));
     }
@@ -124,12 +124,12 @@ class S3BackupTest extends BackupContract {
     @Tag("long")
     void listedBackupsAreRestorableAfterAnyInterruption() throws IOException {
         Node node = node();
-        String first = back(node).id();
+        String first = backUp(node).id();
         boolean whole = false;
         for (int last = 1; !whole; last += TestDepth.of(6, 1, 1)) {
             Files.writeString(
                     node.write("last.seg", "last " + last).take().data().resolve("tokens"), "token " + last);
-            age(Duration.ofHours(25));
+            backdate(Duration.ofHours(25));
             AtomicInteger left = new AtomicInteger(last);
             server.fault = request -> left.getAndDecrement() > 0 ? 0 : 403;
             try (Repository repository = repository()) {
@@ -150,7 +150,7 @@ class S3BackupTest extends BackupContract {
     }
 
     @Test
-    void addressIsParsedIntoBucketPrefixAndEndpoint() {
+    void s3UrlIsParsedIntoPrefixEndpointAndRegion() {
         S3Address amazon = S3Address.parse("s3://my.bucket/a/b/");
         assertEquals("a/b/", amazon.prefix());
         assertNull(amazon.endpoint());
@@ -177,7 +177,7 @@ class S3BackupTest extends BackupContract {
 
     /** Non-AWS servers use path-style addressing, wherever their endpoint is configured. */
     @Test
-    void awsCliConfigurationIsAccepted() throws IOException {
+    void endpointAndCredentialsAreReadFromAwsCliConfigFiles() throws IOException {
         String endpoint = address().replaceFirst(".*endpoint=", "");
         String credentials = "\ufeff[default]\r\naws_access_key_id = key\r\naws_secret_access_key = secret\r\n";
         for (String config : List.of(
@@ -200,9 +200,9 @@ class S3BackupTest extends BackupContract {
     @Test
     void unusableAwsConfigFilesAreNamedInTheError() throws IOException {
         aws("", "aws_access_key_id = key\n".getBytes(UTF_8));
-        BackupException refusal = assertThrows(BackupException.class, () -> Repository.open(address(), true));
-        assertEquals(Reason.REFUSED, refusal.reason());
-        assertTrue(refusal.getMessage().contains(directory.resolve("credentials") + " (Expected"));
+        BackupException error = assertThrows(BackupException.class, () -> Repository.open(address(), true));
+        assertEquals(Reason.REFUSED, error.reason());
+        assertTrue(error.getMessage().contains(directory.resolve("credentials") + " (Expected"));
         aws("[profile work]\nregion = eu", "[work]\naws_access_key_id = key\n".getBytes(UTF_8));
         assertTrue(assertThrows(BackupException.class, () -> Repository.open(address(), true))
                 .getMessage()
@@ -211,19 +211,19 @@ class S3BackupTest extends BackupContract {
 
     /** Only {@code IsTruncated} indicates whether there are more pages. */
     @Test
-    void listingEndsOnlyWhenTheServerSaysSo() throws IOException {
+    void s3ListingPaginationFollowsTheIsTruncatedFlag() throws IOException {
         Node node = node();
         for (int i = 0; i < 12; i++) {
             node.write(i + ".seg", "content " + i);
         }
-        String id = back(node).id();
-        server.list = answer -> answer.contains("<IsTruncated>true")
-                ? answer
-                : answer.replace("</List", "<IsTruncated>false</IsTruncated><NextContinuationToken/></List");
+        String id = backUp(node).id();
+        server.list = response -> response.contains("<IsTruncated>true")
+                ? response
+                : response.replace("</List", "<IsTruncated>false</IsTruncated><NextContinuationToken/></List");
         assertEquals(12, restored(id).size());
         for (String wrong :
                 List.of("", "<NextContinuationToken/>", "<NextContinuationToken>a</NextContinuationToken>")) {
-            server.list = answer -> answer.replaceAll("<NextC.*</NextC[^>]*>", wrong);
+            server.list = response -> response.replaceAll("<NextC.*</NextC[^>]*>", wrong);
             assertEquals(
                     Reason.UNREACHABLE,
                     assertThrows(BackupException.class, () -> restored(id), wrong)
@@ -233,11 +233,11 @@ class S3BackupTest extends BackupContract {
 
     /** The connection may drop before the response, and the retry then finds no upload to complete. */
     @Test
-    void multipartCompletionSurvivesALostResponse() throws IOException {
+    void multipartUploadSucceedsIfItsCompletionResponseIsLost() throws IOException {
         Node node = node().write("1.seg", new byte[S3Target.PART_BYTES + 1]);
         AtomicInteger joins = new AtomicInteger();
         server.joined = () -> joins.incrementAndGet() == 1 ? 503 : 0;
-        String id = back(node).id();
+        String id = backUp(node).id();
         assertEquals(2, joins.get());
         try (Repository repository = repository()) {
             assertEquals(Map.of(), BackupVerifier.run(repository, List.of(id), QUIET));
@@ -245,8 +245,8 @@ class S3BackupTest extends BackupContract {
     }
 
     @Test
-    void truncatedResponseIsRetried() throws IOException {
-        String id = back(node()).id();
+    void truncatedS3ResponseIsRetried() throws IOException {
+        String id = backUp(node()).id();
         for (int sent : new int[] {0, 20}) {
             Set<String> cut = ConcurrentHashMap.newKeySet();
             server.cut = request -> cut.add(request) ? sent : Integer.MAX_VALUE;
@@ -260,16 +260,16 @@ class S3BackupTest extends BackupContract {
 
     /** An empty listing would mean that no backup needs the files, so they would be deleted. */
     @Test
-    void proxyPageIsNotMistakenForAnEmptyListing() throws IOException {
-        String id = back(node()).id();
-        age(Duration.ofDays(2));
+    void proxyLoginPageIsNotMistakenForAnEmptyS3Listing() throws IOException {
+        String id = backUp(node()).id();
+        backdate(Duration.ofDays(2));
         for (int wrong = 0; wrong < 9; wrong++) {
             AtomicInteger left = new AtomicInteger(wrong);
-            server.list = answer -> left.getAndDecrement() == 0 ? "<html><body>Log in</body></html>" : answer;
-            sweep();
+            server.list = response -> left.getAndDecrement() == 0 ? "<html><body>Log in</body></html>" : response;
+            collectGarbage();
         }
         assertEquals(Map.of("store/1.seg", "one", "store/2.seg", "two"), restored(id));
-        server.list = answer -> "<html><body>Log in</body></html>";
+        server.list = response -> "<html><body>Log in</body></html>";
         assertEquals(
                 Reason.UNREACHABLE,
                 assertThrows(BackupException.class, this::list).reason());

@@ -80,7 +80,7 @@ public final class S3Server implements AutoCloseable {
     public volatile ToIntFunction<String> cut = request -> Integer.MAX_VALUE;
 
     /** Rewrites the response to a list request. */
-    public volatile UnaryOperator<String> list = answer -> answer;
+    public volatile UnaryOperator<String> list = response -> response;
 
     /** The status to return after completing a multipart upload, or 0 for success. */
     public volatile IntSupplier joined = () -> 0;
@@ -90,7 +90,7 @@ public final class S3Server implements AutoCloseable {
         this.root = Files.createDirectories(root);
         this.server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
         server.setExecutor(threads);
-        server.createContext("/", this::answer);
+        server.createContext("/", this::handle);
         server.start();
     }
 
@@ -111,11 +111,11 @@ public final class S3Server implements AutoCloseable {
         return root.resolve(URLEncoder.encode(key, UTF_8));
     }
 
-    private static final class Refusal extends Exception {
+    private static final class S3Error extends Exception {
         private static final long serialVersionUID = 1L;
         private final int status;
 
-        Refusal(int status, String code) {
+        S3Error(int status, String code) {
             super(code);
             this.status = status;
         }
@@ -125,28 +125,28 @@ public final class S3Server implements AutoCloseable {
     private static final class Cut extends FilterOutputStream {
         private int left;
 
-        Cut(OutputStream out, int most) {
+        Cut(OutputStream out, int maxBytes) {
             super(out);
-            left = most;
+            left = maxBytes;
         }
 
         @Override
         public void write(byte[] bytes, int offset, int length) throws IOException {
             out.write(bytes, offset, Math.min(left, length));
             if (length > left) {
-                throw new IOException("the connection is closed here");
+                throw new IOException("injected connection failure");
             }
             left -= length;
         }
     }
 
-    private void answer(HttpExchange exchange) throws IOException {
+    private void handle(HttpExchange exchange) throws IOException {
         try (exchange) {
             try {
                 checkSignature(exchange);
                 String[] path = exchange.getRequestURI().getPath().split("/", 3);
                 if (!path[1].equals(BUCKET)) {
-                    throw new Refusal(404, "NoSuchBucket");
+                    throw new S3Error(404, "NoSuchBucket");
                 }
                 String key = path.length < 3 ? "" : path[2];
                 Map<String, String> query = query(exchange);
@@ -154,21 +154,21 @@ public final class S3Server implements AutoCloseable {
                 exchange.setStreams(null, new Cut(exchange.getResponseBody(), cut.applyAsInt(request)));
                 int wanted = fault.applyAsInt(request);
                 if (wanted != 0) {
-                    throw new Refusal(wanted, FAULTS.getOrDefault(wanted, "InternalError"));
+                    throw new S3Error(wanted, FAULTS.getOrDefault(wanted, "InternalError"));
                 }
-                carryOut(exchange, key, query);
-            } catch (Refusal e) {
+                execute(exchange, key, query);
+            } catch (S3Error e) {
                 exchange.getRequestBody().transferTo(OutputStream.nullOutputStream());
                 send(exchange, e.status, "<Error><Code>" + e.getMessage() + "</Code><Message>no</Message></Error>");
             }
         }
     }
 
-    private void carryOut(HttpExchange exchange, String key, Map<String, String> query) throws IOException, Refusal {
+    private void execute(HttpExchange exchange, String key, Map<String, String> query) throws IOException, S3Error {
         switch (exchange.getRequestMethod()) {
             case "GET" -> {
                 if (key.isEmpty()) {
-                    send(exchange, 200, query.containsKey("uploads") ? begun() : list.apply(list(query)));
+                    send(exchange, 200, query.containsKey("uploads") ? listUploads() : list.apply(list(query)));
                 } else {
                     get(exchange, file(key));
                 }
@@ -200,7 +200,7 @@ public final class S3Server implements AutoCloseable {
                 }
                 exchange.sendResponseHeaders(204, -1);
             }
-            default -> throw new Refusal(405, "MethodNotAllowed");
+            default -> throw new S3Error(405, "MethodNotAllowed");
         }
     }
 
@@ -208,7 +208,7 @@ public final class S3Server implements AutoCloseable {
         return root.resolveSibling(root.getFileName() + "-" + upload + "-" + number);
     }
 
-    private String put(HttpExchange exchange, Path file) throws IOException, Refusal {
+    private String put(HttpExchange exchange, Path file) throws IOException, S3Error {
         MessageDigest md5 = Checksums.digest("MD5");
         MessageDigest sha = Checksums.digest("SHA-256");
         Path temporary = Files.createTempFile(root.toAbsolutePath().getParent(), "put", null);
@@ -220,16 +220,16 @@ public final class S3Server implements AutoCloseable {
         if (!Base64.getEncoder().encodeToString(sum).equals(header(exchange, "Content-MD5"))
                 || !content.equals("UNSIGNED-PAYLOAD") && !content.equals(Checksums.hex(sha.digest()))) {
             Files.delete(temporary);
-            throw new Refusal(400, "BadDigest");
+            throw new S3Error(400, "BadDigest");
         }
         Files.move(temporary, file, StandardCopyOption.REPLACE_EXISTING);
         return Checksums.hex(sum);
     }
 
-    private void join(HttpExchange exchange, String key, String upload) throws IOException, Refusal {
+    private void join(HttpExchange exchange, String key, String upload) throws IOException, S3Error {
         int status = joined.getAsInt();
         if (!parts.containsKey(upload)) {
-            throw new Refusal(404, "NoSuchUpload");
+            throw new S3Error(404, "NoSuchUpload");
         }
         Path temporary = part(upload, "all");
         try (OutputStream out = Files.newOutputStream(temporary)) {
@@ -241,14 +241,14 @@ public final class S3Server implements AutoCloseable {
         Files.move(temporary, file(key));
         parts.remove(upload);
         if (status != 0) {
-            throw new Refusal(status, "SlowDown");
+            throw new S3Error(status, "SlowDown");
         }
         send(exchange, 200, "<CompleteMultipartUploadResult><ETag>all</ETag></CompleteMultipartUploadResult>");
     }
 
-    private static void get(HttpExchange exchange, Path file) throws IOException, Refusal {
+    private static void get(HttpExchange exchange, Path file) throws IOException, S3Error {
         if (!Files.exists(file)) {
-            throw new Refusal(404, "NoSuchKey");
+            throw new S3Error(404, "NoSuchKey");
         }
         String range = exchange.getRequestHeaders().getFirst("Range");
         long from = range == null ? 0 : Long.parseLong(range.replaceAll("\\D", ""));
@@ -260,7 +260,7 @@ public final class S3Server implements AutoCloseable {
         }
     }
 
-    private String begun() {
+    private String listUploads() {
         return parts.entrySet().stream()
                 .map(upload -> "<Upload><Key>" + upload.getValue().get("key") + "</Key><UploadId>" + upload.getKey()
                         + "</UploadId><Initiated>2020-01-01T00:00:00Z</Initiated></Upload>")
@@ -277,18 +277,18 @@ public final class S3Server implements AutoCloseable {
                     .sorted()
                     .forEach(keys::add);
         }
-        StringBuilder answer = new StringBuilder("<ListBucketResult>");
+        StringBuilder response = new StringBuilder("<ListBucketResult>");
         List<String> page = keys.subList(0, Math.min(PAGE, keys.size()));
         for (String key : page) {
             Instant time = Files.getLastModifiedTime(file(key)).toInstant();
-            answer.append("<Contents><Key>" + key + "</Key><LastModified>" + time + "</LastModified><Size>"
+            response.append("<Contents><Key>" + key + "</Key><LastModified>" + time + "</LastModified><Size>"
                     + Files.size(file(key)) + "</Size></Contents>");
         }
         if (page.size() < keys.size()) {
-            answer.append("<IsTruncated>true</IsTruncated><NextContinuationToken>" + page.get(PAGE - 1)
+            response.append("<IsTruncated>true</IsTruncated><NextContinuationToken>" + page.get(PAGE - 1)
                     + "</NextContinuationToken>");
         }
-        return answer + "</ListBucketResult>";
+        return response + "</ListBucketResult>";
     }
 
     private static void send(HttpExchange exchange, int status, String text) throws IOException {
@@ -312,14 +312,14 @@ public final class S3Server implements AutoCloseable {
     }
 
     /** Verifies an AWS Signature Version 4. */
-    private static void checkSignature(HttpExchange exchange) throws Refusal {
+    private static void checkSignature(HttpExchange exchange) throws S3Error {
         Map<String, String> fields = Arrays.stream(
                         header(exchange, "Authorization").split("[ ,]+"))
                 .filter(field -> field.contains("="))
                 .collect(Collectors.toMap(field -> field.split("=")[0], field -> field.split("=", 2)[1]));
         String[] scope = fields.getOrDefault("Credential", "").split("/");
         if (scope.length != 5 || !scope[0].equals(KEY)) {
-            throw new Refusal(403, "InvalidAccessKeyId");
+            throw new S3Error(403, "InvalidAccessKeyId");
         }
         String raw = Objects.requireNonNullElse(exchange.getRequestURI().getRawQuery(), "");
         String query = Arrays.stream(raw.split("&"))
@@ -349,7 +349,7 @@ public final class S3Server implements AutoCloseable {
             key = sign(key, scope[i]);
         }
         if (!Checksums.hex(sign(key, text)).equals(fields.get("Signature"))) {
-            throw new Refusal(403, "SignatureDoesNotMatch");
+            throw new S3Error(403, "SignatureDoesNotMatch");
         }
     }
 

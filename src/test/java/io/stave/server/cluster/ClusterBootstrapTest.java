@@ -24,10 +24,10 @@ class ClusterBootstrapTest {
         String invitation = ClusterBootstrap.create(data, "127.0.0.1:" + NetworkTest.freePort());
         assertDoesNotThrow(() -> NodeDirectory.requireNoLostNode(data));
         Directories.delete(data);
-        IllegalStateException refusal =
+        IllegalStateException error =
                 assertThrows(IllegalStateException.class, () -> NodeDirectory.requireNoLostNode(data));
         String address = invitation.substring(0, invitation.indexOf('/'));
-        assertTrue(refusal.getMessage().contains(address), refusal.getMessage());
+        assertTrue(error.getMessage().contains(address), error.getMessage());
         restore(data);
         assertDoesNotThrow(() -> NodeDirectory.requireNoLostNode(data), "the directory contains a restored store");
     }

@@ -211,8 +211,8 @@ class ClusterChangesTest extends TestNodes {
     void changeFeedCursorFromAnotherStoreIsRejected() {
         awaitChangeFeedSupport();
         String cursor = FeedPosition.of(4711, 5).encode();
-        CompletionException refusal = assertThrows(
+        CompletionException error = assertThrows(
                 CompletionException.class, () -> poll(0, "", cursor, 0).join());
-        assertInstanceOf(ChangesLostException.class, refusal.getCause());
+        assertInstanceOf(ChangesLostException.class, error.getCause());
     }
 }

@@ -90,13 +90,13 @@ class ClusterProceduresTest {
                 all.add(next().call(List.of(call)));
                 if (i % 100 == 50) {
                     NODES.stream().filter(node -> node.member().isLeader()).forEach(node -> node.member()
-                            .transferLeadership(com.alipay.sofa.jraft.entity.PeerId.ANY_PEER, "the test wants it"));
+                            .transferLeadership(com.alipay.sofa.jraft.entity.PeerId.ANY_PEER, "requested by the test"));
                 }
             }
             long acknowledged = all.stream()
-                    .filter(answer ->
-                            answer.handle((found, failure) -> failure == null).join())
-                    .map(answer -> new String(answer.join().get(0), UTF_8))
+                    .filter(response ->
+                            response.handle((found, failure) -> failure == null).join())
+                    .map(response -> new String(response.join().get(0), UTF_8))
                     .distinct()
                     .count();
             Value last = next().get(counter, Consistency.QUORUM).join();
@@ -106,7 +106,7 @@ class ClusterProceduresTest {
             assertEquals(
                     acknowledged,
                     all.stream()
-                            .filter(answer -> !answer.isCompletedExceptionally())
+                            .filter(response -> !response.isCompletedExceptionally())
                             .count(),
                     "two calls returned the same counter value");
         }

@@ -60,8 +60,8 @@ class JRaftUsageTest {
     }
 
     private static Reason failureReason(Status status) {
-        ServiceException refusal = assertThrows(ServiceException.class, attemptFor(status)::get);
-        return refusal.reason();
+        ServiceException error = assertThrows(ServiceException.class, attemptFor(status)::get);
+        return error.reason();
     }
 
     /** Otherwise the write would be retried and applied twice. */

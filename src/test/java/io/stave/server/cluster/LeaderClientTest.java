@@ -53,9 +53,9 @@ class LeaderClientTest {
 
     private static Reason failureReason(CompletableFuture<Attempt<Outcome>> attempt) throws IOException {
         ByteString sent = LeaderService.encode(attempt).join();
-        ServiceException refusal =
+        ServiceException error =
                 assertThrows(ServiceException.class, OutcomeCodec.decode(new DataInputStream(sent.newInput()))::get);
-        return refusal.reason();
+        return error.reason();
     }
 
     /** Otherwise the write would be retried and applied twice. */
@@ -139,8 +139,8 @@ class LeaderClientTest {
                 @Override
                 public void handleRequest(RpcContext context, BytesValue request) {
                     Reason reason = tries.incrementAndGet() == 1 ? Reason.OUTCOME_UNKNOWN : later.get();
-                    Attempt<Outcome> answer = Attempt.failed(new ServiceException(reason, "a test wants it"));
-                    context.sendResponse(BytesValue.of(ByteString.copyFrom(OutcomeCodec.encode(answer))));
+                    Attempt<Outcome> response = Attempt.failed(new ServiceException(reason, "injected failure"));
+                    context.sendResponse(BytesValue.of(ByteString.copyFrom(OutcomeCodec.encode(response))));
                 }
 
                 @Override

@@ -230,10 +230,10 @@ class MembersTest {
         int other = (leader + 1) % COUNT;
         MeterRegistry registry = new SimpleMeterRegistry();
         NODES.get(other).bindTo(registry);
-        Gauge answering = registry.get("stave.cluster.answering.members").gauge();
-        until(() -> answering.value() == COUNT);
+        Gauge reachable = registry.get("stave.cluster.answering.members").gauge();
+        until(() -> reachable.value() == COUNT);
         NODES.get(leader).close();
-        until(() -> !stateSeenBy(other, leader).answers() && answering.value() == COUNT - 1);
+        until(() -> !stateSeenBy(other, leader).answers() && reachable.value() == COUNT - 1);
         assertTrue(stateSeenBy(other, other).answers());
         NODES.set(leader, open(leader));
     }
@@ -384,7 +384,7 @@ class MembersTest {
         NODES.get(0)
                 .execute(ServiceTransaction.of(new Put(KEY, value)), Consistency.ALL)
                 .join();
-        int damaged = 1; // not the node through which the others join
+        int damaged = 1; // not the node through which its peers join
         NODES.get(damaged).close();
         try (Stream<Path> files = Files.list(ReplicaStateMachine.data(NodeDirectory.of(root(damaged))))) {
             for (Path file :

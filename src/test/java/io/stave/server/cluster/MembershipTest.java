@@ -92,9 +92,9 @@ class MembershipTest extends TestNodes {
         PeerId leaving = nodes.get((failed + 1) % 3).member().self();
         until(() -> leader.member().voters().size() == 3 && !leader.member().isAdding());
         nodes.get(failed).member().stop(); // Only its Raft member stops; the node still responds.
-        CompletionException refusal =
+        CompletionException error =
                 assertThrows(CompletionException.class, leader.member().remove(leaving)::join);
-        String why = String.valueOf(refusal.getCause().getMessage());
+        String why = String.valueOf(error.getCause().getMessage());
         assertTrue(why.contains(address(nodes.get(failed)) + " does not answer"), why);
         assertEquals(1, runOnce(leader, new Add(key("after"), 1)));
         restart(failed);

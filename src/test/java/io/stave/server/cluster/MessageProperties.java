@@ -54,8 +54,8 @@ class MessageProperties {
     @Property
     void corruptedRpcFrameDecodesOrThrowsIoException(
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 4) int changes) {
-        Struct said = Fields.of("name", "127.0.0.1:7380:5", "epoch", 7, "members", List.of("a", "b"));
-        ByteBuf whole = new RpcFrame(false, 1, 0, "", said).encode(Unpooled.EMPTY_BUFFER.alloc(), false);
+        Struct encoded = Fields.of("name", "127.0.0.1:7380:5", "epoch", 7, "members", List.of("a", "b"));
+        ByteBuf whole = new RpcFrame(false, 1, 0, "", encoded).encode(Unpooled.EMPTY_BUFFER.alloc(), false);
         byte[] bytes = new byte[whole.readableBytes() - RpcFrame.LENGTH_BYTES];
         whole.skipBytes(RpcFrame.LENGTH_BYTES).readBytes(bytes);
         whole.release();

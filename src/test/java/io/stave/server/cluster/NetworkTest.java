@@ -140,9 +140,9 @@ public class NetworkTest {
     }
 
     private static PeerLink.Callback completing(CompletableFuture<Message> responded) {
-        return (answer, failure) -> {
-            if (answer != null) {
-                responded.complete(answer);
+        return (response, failure) -> {
+            if (response != null) {
+                responded.complete(response);
             } else {
                 responded.completeExceptionally(failure);
             }
@@ -191,9 +191,9 @@ public class NetworkTest {
                 .setTerm(1)
                 .build();
         try (PeerNetwork client = new PeerNetwork(NODE)) {
-            CompletableFuture<Message> answer = sendAsync(client, request);
+            CompletableFuture<Message> response = sendAsync(client, request);
             client.disconnect(at);
-            assertThrows(ExecutionException.class, answer::get);
+            assertThrows(ExecutionException.class, response::get);
             assertEquals(7, ((ErrorResponse) send(client, PING)).getErrorCode(), "a new connection should work");
         }
     }
@@ -440,8 +440,8 @@ public class NetworkTest {
     @Test
     void candidateThatMayHaveLostStateGetsNoVote() throws Exception {
         try (PeerNetwork client = new PeerNetwork(NODE)) {
-            Message answer = send(client, vote("127.0.0.1:6"));
-            assertEquals(RaftError.EPERM.getNumber(), ((ErrorResponse) answer).getErrorCode());
+            Message response = send(client, vote("127.0.0.1:6"));
+            assertEquals(RaftError.EPERM.getNumber(), ((ErrorResponse) response).getErrorCode());
         }
     }
 
@@ -452,14 +452,14 @@ public class NetworkTest {
         control.serve(RecoveryProtocol.BEGIN_EPOCH.name(), request -> begun);
         listener.registerProcessor(control);
         try (PeerNetwork client = new PeerNetwork(NODE)) {
-            CompletableFuture<Struct> answer =
+            CompletableFuture<Struct> response =
                     new ControlPlane(client).ask(at, RecoveryProtocol.BEGIN_EPOCH.name(), Fields.of());
             assertEquals(7, ((ErrorResponse) send(client, vote("127.0.0.1:5"))).getErrorCode());
             server.renew(AUTHORITY.issue("127.0.0.1", 1));
             assertEquals(
                     RaftError.EPERM.getNumber(), ((ErrorResponse) send(client, vote("127.0.0.1:5"))).getErrorCode());
             begun.complete(Fields.of("last", 3));
-            assertEquals(3, Fields.number(answer.get(), "last"));
+            assertEquals(3, Fields.number(response.get(), "last"));
         }
     }
 
@@ -477,9 +477,9 @@ public class NetworkTest {
         listener.registerProcessor(new FixedResponder(RequestVoteRequest.class.getName()));
         listener.init(null);
         try (PeerNetwork client = new PeerNetwork(node)) {
-            Message answer = sendAsync(client, self.getEndpoint(), vote(self.toString()), TIMEOUT_MILLIS)
+            Message response = sendAsync(client, self.getEndpoint(), vote(self.toString()), TIMEOUT_MILLIS)
                     .get();
-            assertEquals(7, ((ErrorResponse) answer).getErrorCode());
+            assertEquals(7, ((ErrorResponse) response).getErrorCode());
         }
     }
 

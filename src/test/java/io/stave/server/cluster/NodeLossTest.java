@@ -244,7 +244,7 @@ class NodeLossTest extends TestNodes {
 
     private static boolean succeeds(Supplier<CompletableFuture<?>> request) {
         try {
-            return request.get().handle((answer, failure) -> failure == null).join();
+            return request.get().handle((response, failure) -> failure == null).join();
         } catch (ServiceException e) {
             return false;
         }

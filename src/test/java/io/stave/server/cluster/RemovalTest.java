@@ -15,12 +15,13 @@ class RemovalTest {
     @Test
     void failedNodeRemovalWarnsOnceThatTheNodeMayStillLeave() {
         String why = "no other node has taken over leadership yet";
-        ServiceException told =
+        ServiceException reported =
                 MembershipService.mayLeave(new CompletionException(new ServiceException(Reason.UNAVAILABLE, why)));
-        String message = String.valueOf(told.getMessage());
+        String message = String.valueOf(reported.getMessage());
         assertTrue(message.startsWith(why) && message.contains("may leave"), message);
-        assertEquals(Reason.UNAVAILABLE, told.reason());
-        assertEquals(message, MembershipService.mayLeave(told).getMessage(), "the warning should not be added twice");
+        assertEquals(Reason.UNAVAILABLE, reported.reason());
+        assertEquals(
+                message, MembershipService.mayLeave(reported).getMessage(), "the warning should not be added twice");
     }
 
     @Test

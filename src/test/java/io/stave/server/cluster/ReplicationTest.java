@@ -314,11 +314,11 @@ class ReplicationTest {
         run(1, new Put(first, new byte[7_000]));
         Put second = new Put(NamespacedKey.of(Namespace.of("small"), bytes("second")), new byte[6_000]);
         for (int node = 0; node < NODES; node++) {
-            int asked = node;
-            ServiceException refusal =
-                    (ServiceException) assertThrows(CompletionException.class, () -> run(asked, second))
+            int target = node;
+            ServiceException error =
+                    (ServiceException) assertThrows(CompletionException.class, () -> run(target, second))
                             .getCause();
-            assertEquals(Reason.QUOTA_EXCEEDED, refusal.reason());
+            assertEquals(Reason.QUOTA_EXCEEDED, error.reason());
         }
         assertTrue(run(1, new Command.Delete(first)).done());
         assertTrue(run(2, second).done());

@@ -282,7 +282,7 @@ class ShardReplicasTest extends TestNodes {
             @Override
             public long usableBytes() throws IOException {
                 if (polls.incrementAndGet() % 3 == 2) {
-                    throw new OutOfMemoryError("a test wants it");
+                    throw new OutOfMemoryError("injected failure");
                 }
                 return real.usableBytes();
             }
@@ -317,7 +317,7 @@ class ShardReplicasTest extends TestNodes {
     void replicationLagIsReportedDespiteAQuarantinedReplica() throws Exception {
         ensureSharded();
         until(() -> hasShard(nodes.get(0), 2) && isMember(0));
-        replica(0).supervisor().quarantine("a test wants it");
+        replica(0).supervisor().quarantine("injected failure");
         assertTrue(nodes.get(0).lag() >= 0);
     }
 

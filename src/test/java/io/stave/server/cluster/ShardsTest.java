@@ -207,11 +207,11 @@ class ShardsTest extends TestNodes {
         assertTrue(nodes.get(0).execute(together, Consistency.QUORUM).join().applied());
         ServiceTransaction apart = new ServiceTransaction(
                 List.of(new Put(key("{a}1"), new byte[1]), new Put(key("{b}2"), new byte[1])), List.of(), false, null);
-        ServiceException refusal = (ServiceException) assertThrows(
+        ServiceException error = (ServiceException) assertThrows(
                         CompletionException.class,
                         () -> nodes.get(0).execute(apart, Consistency.QUORUM).join())
                 .getCause();
-        assertEquals(Reason.CROSS_SLOT, refusal.reason());
+        assertEquals(Reason.CROSS_SLOT, error.reason());
         assertEquals(List.of(Namespace.DEFAULT), nodes.get(0).namespaces().join());
         long count = nodes.get(0).count(Namespace.DEFAULT, Consistency.QUORUM).join();
         assertTrue(count >= 104);

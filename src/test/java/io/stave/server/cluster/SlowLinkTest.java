@@ -75,8 +75,8 @@ class SlowLinkTest {
 
     private CompletableFuture<Message> call(Message request) {
         CompletableFuture<Message> reply = new CompletableFuture<>();
-        client.call(link.address(), request, TIMEOUT_MILLIS, LateResponseException.tolerate((answer, failure) -> {
-            boolean unused = answer == null ? reply.completeExceptionally(failure) : reply.complete(answer);
+        client.call(link.address(), request, TIMEOUT_MILLIS, LateResponseException.tolerate((response, failure) -> {
+            boolean unused = response == null ? reply.completeExceptionally(failure) : reply.complete(response);
         }));
         return reply;
     }

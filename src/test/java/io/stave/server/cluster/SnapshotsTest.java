@@ -26,9 +26,9 @@ class SnapshotsTest extends TestNodes {
     static boolean snapshot(ClusterService node) {
         Node raftNode = NodeManager.getInstance().get("data", node.member().self());
         raftNode.getOptions().setSnapshotLogIndexMargin(0);
-        CompletableFuture<Boolean> answer = new CompletableFuture<>();
-        raftNode.snapshot(status -> answer.complete(status.isOk()));
-        return answer.join();
+        CompletableFuture<Boolean> response = new CompletableFuture<>();
+        raftNode.snapshot(status -> response.complete(status.isOk()));
+        return response.join();
     }
 
     /** An earlier backup verified the segment. A node that installed it could never start again. */

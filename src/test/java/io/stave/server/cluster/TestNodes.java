@@ -251,19 +251,19 @@ public abstract class TestNodes {
 
     /** Retries an admin request while it is rejected, as happens during leader changes. */
     public static void retryUntilAccepted(Runnable request) {
-        List<ServiceException> refusals = new ArrayList<>();
+        List<ServiceException> errors = new ArrayList<>();
         try {
             until(() -> {
                 try {
                     request.run();
                     return true;
-                } catch (ServiceException refusal) {
-                    refusals.add(refusal);
+                } catch (ServiceException error) {
+                    errors.add(error);
                     return false;
                 }
             });
         } catch (AssertionError e) {
-            throw refusals.isEmpty() ? e : new AssertionError(refusals.get(refusals.size() - 1));
+            throw errors.isEmpty() ? e : new AssertionError(errors.get(errors.size() - 1));
         }
     }
 

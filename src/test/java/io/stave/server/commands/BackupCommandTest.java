@@ -51,11 +51,11 @@ class BackupCommandTest {
 
     private String run(BackupCommand.TargetCommand command, Object... words) throws IOException {
         out.reset();
-        String[] typed = new String[words.length];
+        String[] arguments = new String[words.length];
         for (int i = 0; i < words.length; i++) {
-            typed[i] = words[i].toString();
+            arguments[i] = words[i].toString();
         }
-        new CommandLine(command).parseArgs(typed);
+        new CommandLine(command).parseArgs(arguments);
         assertEquals(ExitCode.OK, command.call());
         return out.toString(StandardCharsets.UTF_8);
     }
@@ -64,7 +64,7 @@ class BackupCommandTest {
         return TestServer.in(data).durability(Durability.SYNC).start();
     }
 
-    private static HttpResponse<String> ask(Server server, HttpRequest.Builder request, String path) {
+    private static HttpResponse<String> send(Server server, HttpRequest.Builder request, String path) {
         URI uri = URI.create("http://127.0.0.1:" + server.httpPort() + path);
         try {
             return HTTP.send(request.uri(uri).build(), BodyHandlers.ofString());
@@ -76,16 +76,16 @@ class BackupCommandTest {
     private static void put(Server server, String value) {
         assertEquals(
                 200,
-                ask(server, HttpRequest.newBuilder().PUT(BodyPublishers.ofString(value)), "/kv/hello")
+                send(server, HttpRequest.newBuilder().PUT(BodyPublishers.ofString(value)), "/kv/hello")
                         .statusCode());
     }
 
     private static String get(Server server, String path) {
-        return ask(server, HttpRequest.newBuilder(), path).body();
+        return send(server, HttpRequest.newBuilder(), path).body();
     }
 
     /** Splits the data of a single-node cluster into two shards. */
-    private static void divide(Path data) throws Exception {
+    private static void splitIntoTwoShards(Path data) throws Exception {
         try (ClusterClient client = new ClusterClient(data)) {
             TestNodes.retryUntilAccepted(() -> client.split(2));
             while (client.shards().size() < 2) {
@@ -102,7 +102,7 @@ class BackupCommandTest {
 
     /** The OS limits a Unix socket path to about 100 bytes. */
     @Test
-    void serverIsReachableInADirectoryWithALongPath() throws IOException {
+    void backupWorksForADataDirectoryWithAVeryLongPath() throws IOException {
         Path data = directory.resolve("d".repeat(200)).resolve("e".repeat(200));
         try (Server server = start(data)) {
             put(server, "world");
@@ -112,17 +112,17 @@ class BackupCommandTest {
     }
 
     @Test
-    void retentionIsDisplayedWithoutRounding() {
-        String said = List.of("20s", "90m", "1d", "36h", "7d").stream()
+    void backupRetentionPeriodIsDisplayedWithoutRounding() {
+        String output = List.of("20s", "90m", "1d", "36h", "7d").stream()
                 .map(time -> BackupCommand.ListAll.kept(OptionValues.time("--keep", time)))
                 .toList()
                 .toString();
-        assertEquals("[20 s, 90 min, 24 h, 36 h, 7 days]", said);
+        assertEquals("[20 s, 90 min, 24 h, 36 h, 7 days]", output);
     }
 
     @Test
     @Tag("long")
-    void backupRestoresAsServerOrClusterThatCanBeBackedUp() throws Exception {
+    void backupsRoundTripBetweenStandaloneServersAndClusters() throws Exception {
         Path target = directory.resolve("target");
         Path data = directory.resolve("data");
         try (Server server = start(data)) {
@@ -146,7 +146,7 @@ class BackupCommandTest {
             assertEquals("two", get(node, "/kv/hello"));
             put(node, "three");
             run(new BackupCommand.Create(terminal), target, "--data", second);
-            divide(second);
+            splitIntoTwoShards(second);
             put(node, "four");
             run(new BackupCommand.Create(terminal), target, "--data", second);
         }
@@ -190,14 +190,14 @@ class BackupCommandTest {
 
     /** An unmounted directory is empty and looks like a new target. */
     @Test
-    void targetMissingAfterARestartIsReported() throws Exception {
+    void backupTargetUnmountedAfterARestartIsReported() throws Exception {
         Path target = directory.resolve("target");
         Path data = directory.resolve("data");
         BackupScheduler.Plan plan =
                 new BackupScheduler.Plan(target.toString(), Duration.ofHours(1), Duration.ofDays(7));
         try (Server server = start(data)) {
             server.startBackups(plan);
-            await(server, "/metrics", figures -> figures.matches("(?s).*\nstave_backup_age_seconds [0-9].*"));
+            await(server, "/metrics", metrics -> metrics.matches("(?s).*\nstave_backup_age_seconds [0-9].*"));
         }
         Files.move(target, directory.resolve("disk"));
         Files.createDirectory(target);
@@ -209,14 +209,14 @@ class BackupCommandTest {
     }
 
     @Test
-    void scheduleReportsAgeAndErrorsWithoutAffectingReadiness() throws Exception {
+    void failingBackupsAreReportedWithoutAffectingReadiness() throws Exception {
         Path target = directory.resolve("target");
         Files.writeString(target, "in the way");
         BackupScheduler.Plan plan =
                 new BackupScheduler.Plan(target.toString(), Duration.ofHours(1), Duration.ofDays(7));
         try (Server server = start(directory.resolve("data"))) {
             server.startBackups(plan);
-            await(server, "/metrics", figures -> figures.contains("stave_backup_failures_total 1.0"));
+            await(server, "/metrics", metrics -> metrics.contains("stave_backup_failures_total 1.0"));
             String status = get(server, "/api/v1/status");
             assertTrue(status.contains("backups fail, and there is no backup yet"), status);
             assertEquals("ready\n", get(server, "/readyz"));
@@ -224,13 +224,13 @@ class BackupCommandTest {
         Files.delete(target);
         try (Server server = start(directory.resolve("data"))) {
             server.startBackups(plan);
-            await(server, "/metrics", figures -> figures.matches("(?s).*\nstave_backup_age_seconds [0-9].*"));
+            await(server, "/metrics", metrics -> metrics.matches("(?s).*\nstave_backup_age_seconds [0-9].*"));
             assertTrue(get(server, "/api/v1/status").contains("\"problems\":[]"));
         }
     }
 
     @Test
-    void interruptedRestoreDoesNotStartAsAnEmptyServer() throws IOException {
+    void serverRefusesToStartAfterAnInterruptedRestore() throws IOException {
         Path data = directory.resolve("data");
         Files.createDirectories(data.resolve("restoring/store"));
         assertThrows(StartException.class, () -> start(data).close());
@@ -241,9 +241,9 @@ class BackupCommandTest {
 
     @Test
     void backupRequiresARunningServer() {
-        CommandException refusal = assertThrows(
+        CommandException error = assertThrows(
                 CommandException.class,
                 () -> run(new BackupCommand.Create(terminal), directory.resolve("target"), "--data", directory));
-        assertTrue(refusal.getMessage().contains("--data"), refusal.getMessage());
+        assertTrue(error.getMessage().contains("--data"), error.getMessage());
     }
 }

@@ -83,29 +83,29 @@ class ClusterCommandTest {
         return matcher.group(1);
     }
 
-    private static HttpResponse<String> ask(Server server, HttpRequest.Builder request, String path) throws Exception {
+    private static HttpResponse<String> send(Server server, HttpRequest.Builder request, String path) throws Exception {
         URI uri = URI.create("http://127.0.0.1:" + server.httpPort() + path);
         return HTTP.send(request.uri(uri).build(), BodyHandlers.ofString());
     }
 
     private static long put(Server server, String value) throws Exception {
-        String answer = ask(server, HttpRequest.newBuilder().PUT(BodyPublishers.ofString(value)), "/kv/hello")
+        String response = send(server, HttpRequest.newBuilder().PUT(BodyPublishers.ofString(value)), "/kv/hello")
                 .body();
-        return Long.parseLong(find("\"version\":(\\d+)", answer));
+        return Long.parseLong(find("\"version\":(\\d+)", response));
     }
 
     private static String get(Server server) throws Exception {
-        return ask(server, HttpRequest.newBuilder(), "/kv/hello").body();
+        return send(server, HttpRequest.newBuilder(), "/kv/hello").body();
     }
 
     private static void awaitReady(Server node) throws Exception {
-        while (ask(node, HttpRequest.newBuilder(), "/readyz").statusCode() != 200) {
+        while (send(node, HttpRequest.newBuilder(), "/readyz").statusCode() != 200) {
             Thread.onSpinWait();
         }
     }
 
     private static void awaitRemoval(Server node) throws Exception {
-        while (!ask(node, HttpRequest.newBuilder(), "/readyz").body().contains("was removed")) {
+        while (!send(node, HttpRequest.newBuilder(), "/readyz").body().contains("was removed")) {
             Thread.onSpinWait();
         }
     }
@@ -120,57 +120,60 @@ class ClusterCommandTest {
     }
 
     @Test
-    void standaloneServerBecomesACluster() throws Exception {
+    void standaloneServerKeepsItsDataWhenConvertedToACluster() throws Exception {
         Path first = directory.resolve("first");
         Path second = directory.resolve("second");
         long version;
-        try (Server alone = start(first, null)) {
-            version = put(alone, "world");
+        try (Server standalone = start(first, null)) {
+            version = put(standalone, "world");
         }
-        String word = find(
+        String invitation = find(
                 "--join (\\S+)",
                 run(new ClusterCommand.Create(terminal), first, "--cluster-address=127.0.0.1:" + TourNode.freePort()));
         assertThrows(
-                CommandException.class, () -> run(new ClusterCommand.Create(terminal), first), "it is founded once");
-        try (Server founder = start(first, null)) {
-            assertEquals("world", get(founder));
-            try (Server other = start(second, word)) {
+                CommandException.class,
+                () -> run(new ClusterCommand.Create(terminal), first),
+                "a cluster can be created only once");
+        try (Server firstNode = start(first, null)) {
+            assertEquals("world", get(firstNode));
+            try (Server other = start(second, invitation)) {
                 awaitReady(other);
                 assertEquals("world", get(other));
-                assertTrue(put(other, "moon") > version, "versions never go back");
-                assertEquals("moon", get(founder));
+                assertTrue(put(other, "moon") > version, "versions must keep increasing");
+                assertEquals("moon", get(firstNode));
                 assertThrows(
                         CommandException.class, () -> run(new ClusterCommand.Remove(terminal), first, "10.0.0.9:1"));
                 run(new ClusterCommand.Remove(terminal), first, follower(first));
             }
-            assertEquals("moon", get(founder), "the other one is needed no more");
+            assertEquals("moon", get(firstNode), "the remaining node should serve reads alone");
         }
     }
 
     @Test
     @Tag("long")
-    void nodeLeavesAfterItsReplacementJoins() throws Exception {
+    void replacedNodeLeavesAfterItsReplacementJoins() throws Exception {
         Path first = directory.resolve("first");
-        String word = find(
+        String invitation = find(
                 "--join (\\S+)",
                 run(new ClusterCommand.Create(terminal), first, "--cluster-address=127.0.0.1:" + TourNode.freePort()));
         Path second = directory.resolve("second");
-        try (Server founder = start(first, null)) {
-            try (Server old = start(second, word)) {
+        try (Server firstNode = start(first, null)) {
+            try (Server old = start(second, invitation)) {
                 awaitReady(old);
                 long version = put(old, "world");
                 String replaced = follower(first);
                 String inPlace = find("--join (\\S+)", run(new ClusterCommand.Replace(terminal), first, replaced));
-                assertEquals("world", get(old), "it stays until then");
+                assertEquals("world", get(old), "the old node serves until it is replaced");
                 try (Server next = start(directory.resolve("third"), inPlace)) {
                     awaitReady(next);
                     awaitRemoval(old);
                     assertEquals("world", get(next));
                     assertNotEquals(replaced, follower(first));
-                    assertTrue(put(founder, "moon") > version);
+                    assertTrue(put(firstNode, "moon") > version);
                 }
                 HttpRequest.Builder read = HttpRequest.newBuilder().header("X-Consistency-Level", "one");
-                assertEquals(503, ask(old, read, "/kv/hello").statusCode(), "its data gets old");
+                assertEquals(
+                        503, send(old, read, "/kv/hello").statusCode(), "a removed node must not serve stale data");
                 assertThrows(CommandException.class, () -> run(new ClusterStatusCommand(terminal), second));
             }
             assertThrows(ServiceException.class, () -> start(second, null));
@@ -179,38 +182,40 @@ class ClusterCommandTest {
 
     /** It does not know yet that the cluster has tokens. */
     @Test
-    void nodeRestartedWhileJoiningRejectsClients() throws Exception {
+    void nodeRestartedWhileJoiningRejectsUnauthenticatedClients() throws Exception {
         Path first = directory.resolve("first");
         Path second = directory.resolve("second");
-        String word = find(
+        String invitation = find(
                 "--join (\\S+)",
                 run(new ClusterCommand.Create(terminal), first, "--cluster-address=127.0.0.1:" + TourNode.freePort()));
         String token = new AccessControl(first).create(new Grant("shop", Right.READ, null));
-        try (Server founder = start(first, null)) {
-            start(second, word).close();
+        try (Server firstNode = start(first, null)) {
+            start(second, invitation).close();
             try (Server other = start(second, null)) {
                 int status =
-                        ask(other, HttpRequest.newBuilder(), "/api/v1/live").statusCode();
+                        send(other, HttpRequest.newBuilder(), "/api/v1/live").statusCode();
                 assertTrue(status == 503 || status == 401, "status " + status);
                 HttpRequest.Builder known = HttpRequest.newBuilder().header("Authorization", "Bearer " + token);
-                while (ask(other, known, "/api/v1/live").statusCode() != 200) {
+                while (send(other, known, "/api/v1/live").statusCode() != 200) {
                     Thread.onSpinWait();
                 }
                 assertEquals(
                         401,
-                        ask(founder, HttpRequest.newBuilder(), "/api/v1/live").statusCode());
+                        send(firstNode, HttpRequest.newBuilder(), "/api/v1/live")
+                                .statusCode());
             }
         }
     }
 
     @Test
-    void joinRequiresAnEmptyDirectory() throws Exception {
+    void joinAndCreateRejectInvalidDirectoriesAndAddresses() throws Exception {
         start(directory, null).close();
-        StartException refusal = assertThrows(StartException.class, () -> start(directory, "127.0.0.1:1/x"));
-        assertTrue(refusal.getMessage().contains("empty --data"), refusal.getMessage());
+        StartException error = assertThrows(StartException.class, () -> start(directory, "127.0.0.1:1/x"));
+        assertTrue(error.getMessage().contains("empty --data"), error.getMessage());
         String secret = "/" + "x".repeat(48);
-        for (String word : List.of("no invitation", "127.0.0.1:1", "127.0.0.1:70000" + secret, "a b:1" + secret)) {
-            assertThrows(StartException.class, () -> start(directory.resolve("other"), word), word);
+        for (String invitation :
+                List.of("no invitation", "127.0.0.1:1", "127.0.0.1:70000" + secret, "a b:1" + secret)) {
+            assertThrows(StartException.class, () -> start(directory.resolve("other"), invitation), invitation);
         }
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String port = "127.0.0.1:" + taken.getLocalPort();
@@ -231,23 +236,23 @@ class ClusterCommandTest {
     /** One of two nodes is up. It keeps the writes until the other returns. */
     @Test
     @Tag("long")
-    void isolatedNodeAcceptsPlainWritesAtConsistencyOne() throws Exception {
+    void isolatedNodeAcceptsUnconditionalWritesAtConsistencyOne() throws Exception {
         Path first = directory.resolve("first");
-        String word = find(
+        String invitation = find(
                 "--join (\\S+)",
                 run(new ClusterCommand.Create(terminal), first, "--cluster-address=127.0.0.1:" + TourNode.freePort()));
         HttpRequest.Builder put =
                 HttpRequest.newBuilder().header("X-Consistency-Level", "one").PUT(BodyPublishers.ofString("late"));
-        try (Server founder = start(first, null)) {
+        try (Server firstNode = start(first, null)) {
             Path second = directory.resolve("second");
-            try (Server other = start(second, word)) {
+            try (Server other = start(second, invitation)) {
                 awaitReady(other);
             }
-            HttpResponse<String> answer = ask(founder, put, "/kv/hello");
-            assertEquals(202, answer.statusCode());
-            assertEquals("{\"key\":\"hello\",\"handed_off\":true,\"replicas\":1}\n", answer.body());
-            assertEquals(202, ask(founder, put.DELETE(), "/kv/gone").statusCode());
-            assertAllElseIsRefused(founder);
+            HttpResponse<String> response = send(firstNode, put, "/kv/hello");
+            assertEquals(202, response.statusCode());
+            assertEquals("{\"key\":\"hello\",\"handed_off\":true,\"replicas\":1}\n", response.body());
+            assertEquals(202, send(firstNode, put.DELETE(), "/kv/gone").statusCode());
+            assertQuorumRequestsFail(firstNode);
             String status = run(new ClusterStatusCommand(terminal), first);
             assertTrue(status.contains("keeps 2 writes until"), status);
             try (Server other = start(second, null)) {
@@ -259,25 +264,26 @@ class ClusterCommandTest {
         }
     }
 
-    private static void assertAllElseIsRefused(Server alone) throws Exception {
-        HttpResponse<String> answer =
-                ask(alone, HttpRequest.newBuilder().PUT(BodyPublishers.ofString("sure")), "/kv/hello");
-        assertEquals(503, answer.statusCode());
-        assertTrue(answer.body().contains("\"UNAVAILABLE\""), answer.body());
-        assertTrue(answer.body().contains("nothing was written"), answer.body());
-        assertEquals(503, ask(alone, HttpRequest.newBuilder(), "/kv/hello").statusCode());
-        try (GrpcClient client = new GrpcClient(alone.httpPort())) {
+    private static void assertQuorumRequestsFail(Server standalone) throws Exception {
+        HttpResponse<String> response =
+                send(standalone, HttpRequest.newBuilder().PUT(BodyPublishers.ofString("sure")), "/kv/hello");
+        assertEquals(503, response.statusCode());
+        assertTrue(response.body().contains("\"UNAVAILABLE\""), response.body());
+        assertTrue(response.body().contains("nothing was written"), response.body());
+        assertEquals(
+                503, send(standalone, HttpRequest.newBuilder(), "/kv/hello").statusCode());
+        try (GrpcClient client = new GrpcClient(standalone.httpPort())) {
             PutRequest put = PutRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8("hello"))
                     .build();
-            StatusRuntimeException refusal = assertThrows(
+            StatusRuntimeException error = assertThrows(
                     StatusRuntimeException.class, () -> client.call("Put", put, PutResponse.getDefaultInstance()));
-            assertEquals(Code.UNAVAILABLE, refusal.getStatus().getCode(), refusal.toString());
+            assertEquals(Code.UNAVAILABLE, error.getStatus().getCode(), error.toString());
         }
-        try (Jedis client = new Jedis("127.0.0.1", alone.redisPort(), 60_000)) {
-            String refusal = assertThrows(JedisDataException.class, () -> client.set("hello", "sure"))
+        try (Jedis client = new Jedis("127.0.0.1", standalone.redisPort(), 60_000)) {
+            String error = assertThrows(JedisDataException.class, () -> client.set("hello", "sure"))
                     .getMessage();
-            assertTrue(refusal.startsWith("LOADING ") && refusal.contains("nothing was written"), refusal);
+            assertTrue(error.startsWith("LOADING ") && error.contains("nothing was written"), error);
         }
     }
 
@@ -289,8 +295,8 @@ class ClusterCommandTest {
         String unused =
                 run(new ClusterCommand.Create(terminal), data, "--cluster-address=127.0.0.1:" + TourNode.freePort());
         try (Server server = start(data, null)) {
-            String said = run(new ClusterCommand.Shards(terminal), data, "2");
-            assertTrue(said.contains("is in 2 shards"), said);
+            String output = run(new ClusterCommand.Shards(terminal), data, "2");
+            assertTrue(output.contains("is in 2 shards"), output);
             assertTrue(run(new ClusterStatusCommand(terminal), data).contains("8192-16383"));
             try (JedisCluster jedis = new JedisCluster(new HostAndPort("127.0.0.1", server.redisPort()), 60_000)) {
                 for (int i = 0; i < 100; i++) {

@@ -47,7 +47,7 @@ class ConfigFileTest {
     }
 
     @Test
-    void commonSyntaxVariantsAreAccepted() throws IOException {
+    void configFileAcceptsCommonSyntaxVariants() throws IOException {
         for (String line : List.of(
                 "data = shop",
                 "data=shop",
@@ -79,7 +79,7 @@ class ConfigFileTest {
     }
 
     @Test
-    void ambiguousLinesAreRejectedWithTheirLocation() {
+    void ambiguousConfigLinesAreRejectedWithTheirLineNumber() {
         for (String line : List.of(
                 "[server]",
                 "= 1",
@@ -98,15 +98,15 @@ class ConfigFileTest {
                 "data = shop\\ \n  data",
                 "data = a\u0001b",
                 "data = \ufffd")) {
-            CommandException refusal =
+            CommandException error =
                     assertThrows(CommandException.class, () -> read("# comment\n" + line + "\n"), line);
-            assertTrue(refusal.getMessage().startsWith("line 2 of "), refusal.getMessage());
+            assertTrue(error.getMessage().startsWith("line 2 of "), error.getMessage());
         }
     }
 
     /** A user with data in such a directory must not get an empty store next to it. */
     @Test
-    void existingDirectoryNamedWithACommentIsNotIgnored() throws IOException {
+    void trailingCommentThatMatchesAnExistingDirectoryIsRejected() throws IOException {
         Path odd = directory.resolve("shop # where the data is");
         Path file = Files.writeString(directory.resolve("stave.conf"), "data = " + odd);
         assertEquals(
@@ -118,7 +118,7 @@ class ConfigFileTest {
 
     /** Generated Java properties files must be parsed as Java parses them. */
     @Property(tries = 500, seed = "41")
-    void javaPropertiesOutputIsParsedCompatibly(
+    void configFileWrittenByJavaPropertiesIsParsedCorrectly(
             @ForAll
                     @StringLength(min = 1, max = 12)
                     @Chars({'a', 'u', '0', ' ', '\\', '#', '!', '=', ':', ',', 'é', '€'})
@@ -134,7 +134,7 @@ class ConfigFileTest {
     }
 
     @Property(tries = 1_000, seed = "41")
-    void arbitraryTextIsParsedOrRejected(
+    void randomConfigTextIsParsedOrRejectedWithALineNumber(
             @ForAll
                     @StringLength(max = 12)
                     @Chars({'a', 'n', 'u', '0', ' ', '\n', '\r', '\t', '\\', '#', ';', '"', '\'', '=', ':'})

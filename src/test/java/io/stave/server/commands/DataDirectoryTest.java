@@ -34,7 +34,7 @@ class DataDirectoryTest {
             assertEquals(
                     "rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.resolve(name))));
         }
-        assertFalse(DataDirectory.prepare(directory, false), "its store is not new any more");
+        assertFalse(DataDirectory.prepare(directory, false), "the store already exists");
         DataDirectory.removeIfEmpty(directory);
         assertTrue(Files.exists(directory.resolve("store/MANIFEST")));
     }
@@ -60,7 +60,7 @@ class DataDirectoryTest {
 
     /** An empty store would prevent both joining a cluster and restoring into the directory. */
     @Test
-    void failedStartLeavesNoStore() throws IOException {
+    void failedStartupLeavesNoEmptyStoreBehind() throws IOException {
         assertTrue(DataDirectory.prepare(directory, false));
         DataDirectory.removeIfEmpty(directory);
         assertFalse(DataDirectory.prepare(directory, true));

@@ -62,12 +62,12 @@ class FollowCommandTest {
     }
 
     /** Waits until the reported lag is below a bound. */
-    private static void awaitLag(BufferedReader printed, LongSupplier millis, StringBuilder said) throws IOException {
+    private static void awaitLag(BufferedReader printed, LongSupplier millis, StringBuilder output) throws IOException {
         double lag = Double.MAX_VALUE;
         while (lag >= millis.getAsLong()) {
             String line = printed.readLine();
-            assertNotNull(line, said::toString);
-            said.append(line).append('\n');
+            assertNotNull(line, output::toString);
+            output.append(line).append('\n');
             Matcher found = LAG.matcher(line);
             if (found.matches()) {
                 lag = Double.parseDouble(found.group(1)) * (found.group(2).equals("s") ? 1_000 : 1);
@@ -106,7 +106,7 @@ class FollowCommandTest {
     }
 
     @Test
-    void copySurvivesKillsAndReportsItsLag() throws Exception {
+    void followCommandResumesAfterBeingKilledAndReportsItsLag() throws Exception {
         Random random = new Random(45);
         HttpClient client = HttpClient.newHttpClient();
         try (Server server = TestServer.in(directory.resolve("source")).start()) {
@@ -142,15 +142,15 @@ class FollowCommandTest {
             int number = last.join();
             long ended = System.nanoTime();
             Process process = follow(server);
-            StringBuilder said = new StringBuilder();
+            StringBuilder output = new StringBuilder();
             try (BufferedReader printed = process.inputReader()) {
-                awaitLag(printed, () -> (System.nanoTime() - ended) / 1_000_000 - PRINTING_MILLIS, said);
+                awaitLag(printed, () -> (System.nanoTime() - ended) / 1_000_000 - PRINTING_MILLIS, output);
             } finally {
                 process.destroy();
-                assertEquals(0, process.waitFor(), said::toString);
+                assertEquals(0, process.waitFor(), output::toString);
             }
-            assertEquals(number, copied("default"), said::toString);
-            assertEquals(number, copied("second"), said::toString);
+            assertEquals(number, copied("default"), output::toString);
+            assertEquals(number, copied("second"), output::toString);
         }
     }
 }

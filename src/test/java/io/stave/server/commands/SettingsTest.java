@@ -77,7 +77,7 @@ class SettingsTest {
     }
 
     @Test
-    void allSettingsHaveDefaults() {
+    void dataDirectoryHostAndPortsHaveDefaults() {
         Settings settings = settings(Map.of());
         assertEquals(Path.of("stave-data"), settings.data());
         assertEquals("127.0.0.1", settings.host());
@@ -88,23 +88,23 @@ class SettingsTest {
 
     /** The server keeps its store in a subdirectory, so it would start empty and the data would seem lost. */
     @Test
-    void libraryStoreIsRejectedAsADataDirectory() {
+    void embeddedLibraryStoreIsRejectedAsAServerDataDirectory() {
         Stave.open(directory).close();
         Settings settings = settings(Map.of(), "--data", directory.toString(), "--http-port=0", "--redis-port=0");
-        StartException refusal =
+        StartException error =
                 assertThrows(StartException.class, () -> Server.start(settings).close());
-        assertTrue(refusal.getMessage().contains("itself a store"), refusal.getMessage());
+        assertTrue(error.getMessage().contains("itself a store"), error.getMessage());
     }
 
     /** The cluster's clients would mistake its responses for the node's. */
     @Test
-    void standaloneServerDoesNotStartWhereANodeLostItsData() throws IOException {
+    void standaloneServerRefusesToStartInAWipedClusterNodeDirectory() throws IOException {
         Path data = directory.resolve("data");
         Files.writeString(directory.resolve("data.node"), "127.0.0.1:1\n");
         Settings settings = settings(Map.of(), "--data", data.toString(), "--http-port=0", "--redis-port=0");
-        StartException refusal =
+        StartException error =
                 assertThrows(StartException.class, () -> Server.start(settings).close());
-        assertTrue(refusal.getMessage().contains("used to hold the data of node 127.0.0.1:1"), refusal.getMessage());
+        assertTrue(error.getMessage().contains("used to hold the data of node 127.0.0.1:1"), error.getMessage());
     }
 
     /** Otherwise the data from trying out the server in a checkout could be committed. */
@@ -128,7 +128,7 @@ class SettingsTest {
     }
 
     @Test
-    void fileAcceptsLenientSyntax() throws IOException {
+    void configFileAcceptsYesNoValuesAndRepeatedKeys() throws IOException {
         Path file = file(
                 "insecure = yes\nquota = a=1K, b=2G\nallow = 10.0.0.0/8\nallow = ::1\nregion =\nweight = 3\nweight = 4");
         Settings settings = settings(Map.of("STAVE_CONFIG", file.toString()));
@@ -163,33 +163,33 @@ class SettingsTest {
     }
 
     @Test
-    void unusableSettingsAreRejected() {
-        assertRefused("--max-connections=0");
-        assertRefused("--slow-millis=-1");
-        assertRefused("--weight=0");
-        assertRefused("--weight=101");
-        assertRefused("--redis-port=70000");
+    void outOfRangeOrConflictingSettingsAreRejected() {
+        assertRejected("--max-connections=0");
+        assertRejected("--slow-millis=-1");
+        assertRejected("--weight=0");
+        assertRejected("--weight=101");
+        assertRejected("--redis-port=70000");
         assertThrows(CommandException.class, () -> settings(Map.of(), "--http-port=7000", "--redis-port=7000"));
         assertEquals(0, settings(Map.of(), "--http-port=0", "--redis-port=0").redisPort());
     }
 
-    private static void assertRefused(String... flags) {
-        CommandException refusal = assertThrows(CommandException.class, () -> settings(Map.of(), flags));
-        assertEquals(ExitCode.USAGE, refusal.exitCode());
-        assertTrue(refusal.getMessage().contains(flags[0].split("=")[0].substring(2)), refusal.getMessage());
+    private static void assertRejected(String... flags) {
+        CommandException error = assertThrows(CommandException.class, () -> settings(Map.of(), flags));
+        assertEquals(ExitCode.USAGE, error.exitCode());
+        assertTrue(error.getMessage().contains(flags[0].split("=")[0].substring(2)), error.getMessage());
     }
 
     @Test
-    void quotaDoesNotOverflow() {
+    void quotaThatOverflowsALongIsRejected() {
         assertEquals(
                 Map.of(Namespace.of("a"), 8_388_607L << 40),
                 settings(Map.of(), "--quota=a=8388607T").bytes());
-        assertRefused("--quota=a=8388608T");
-        assertRefused("--quota=a=999999999999T");
+        assertRejected("--quota=a=8388608T");
+        assertRejected("--quota=a=999999999999T");
     }
 
     @Test
-    void directoryCreationErrorNamesPathAndCause() throws IOException {
+    void serveFailsIfTheDataPathIsARegularFile() throws IOException {
         String file = file("").toString();
         ServeCommand command = new ServeCommand(Terminal.ofThisProcess());
         new CommandLine(command).parseArgs("--data", file, "--http-port=0", "--redis-port=0");
@@ -197,7 +197,7 @@ class SettingsTest {
     }
 
     @Test
-    void printedExamplesMatchTheSettings() {
+    void exampleCommandsPrintedAtStartupMatchTheSettings() {
         assertEquals(
                 List.of(
                         "Stave is serving stave-data. Try:",
@@ -218,15 +218,15 @@ class SettingsTest {
     }
 
     @Test
-    void nonLocalAddressIsNotReportedAsInUse() {
-        StartException refusal = assertThrows(
+    void bindingToANonLocalAddressGivesASpecificError() {
+        StartException error = assertThrows(
                 StartException.class,
                 () -> TestServer.in(directory).host("192.0.2.1", true).start());
-        assertEquals("this machine has no address '192.0.2.1'; use one of its addresses", refusal.getMessage());
+        assertEquals("this machine has no address '192.0.2.1'; use one of its addresses", error.getMessage());
     }
 
     @Test
-    void invalidValueErrorNamesItsSource() throws IOException {
+    void invalidSettingErrorNamesTheVariableOrConfigLine() throws IOException {
         String file = file("redis-port = x").toString();
         Map<String, String> environment = Map.of("STAVE_HTTP_PORT", "y");
         assertEquals(
@@ -243,15 +243,14 @@ class SettingsTest {
     }
 
     @Test
-    void emptyVariableIsIgnored() {
+    void emptyEnvironmentVariableIsIgnored() {
         assertEquals(7379, settings(Map.of("STAVE_HTTP_PORT", "")).httpPort());
     }
 
     @Test
-    void misspelledVariableIsRejected() {
-        CommandException refusal =
-                assertThrows(CommandException.class, () -> settings(Map.of("STAVE_HTPP_PORT", "80")));
-        assertEquals("there is no variable STAVE_HTPP_PORT; did you mean STAVE_HTTP_PORT?", refusal.getMessage());
+    void misspelledEnvironmentVariableIsRejectedWithASuggestion() {
+        CommandException error = assertThrows(CommandException.class, () -> settings(Map.of("STAVE_HTPP_PORT", "80")));
+        assertEquals("there is no variable STAVE_HTPP_PORT; did you mean STAVE_HTTP_PORT?", error.getMessage());
         Map<String, String> others = Map.of(
                 "STAVE_SERVICE_HOST", "10.0.0.1",
                 "STAVE_PORT", "tcp://10.0.0.1:80",
@@ -261,10 +260,10 @@ class SettingsTest {
     }
 
     @Test
-    void unknownNamesAreRejectedWithASuggestion() throws IOException {
+    void unknownConfigOptionIsRejectedWithASuggestion() throws IOException {
         String file = file("redisport = 1").toString();
-        CommandException refusal = assertThrows(CommandException.class, () -> settings(Map.of(), "--config", file));
-        assertTrue(refusal.getMessage().endsWith("there is no option 'redisport'; did you mean redis-port?"));
+        CommandException error = assertThrows(CommandException.class, () -> settings(Map.of(), "--config", file));
+        assertTrue(error.getMessage().endsWith("there is no option 'redisport'; did you mean redis-port?"));
         for (List<String> wrong :
                 List.of(List.of("--quota", "a=many"), List.of("--http-port", "70000"), List.of("--rate", "a=0"))) {
             assertThrows(

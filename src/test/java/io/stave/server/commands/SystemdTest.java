@@ -30,7 +30,7 @@ class SystemdTest {
             String line;
             do {
                 line = printed.readLine();
-                assertNotNull(line, "the server ended, and never said that it is ready");
+                assertNotNull(line, "the server exited without reporting readiness");
             } while (!line.equals("said --ready"));
         } finally {
             server.destroy();
@@ -40,14 +40,14 @@ class SystemdTest {
 
     /** Termination during startup is not a failure either. This server waits for an unreachable cluster. */
     @Test
-    void terminationDuringStartupExitsCleanly(@TempDir Path directory) throws Exception {
-        int nobody;
+    void sigtermDuringStartupExitsWithCodeZero(@TempDir Path directory) throws Exception {
+        int closedPort;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            nobody = free.getLocalPort();
+            closedPort = free.getLocalPort();
         }
         Path data = directory.resolve("data");
-        Process server =
-                serve(data, "--join=127.0.0.1:" + nobody + "/" + "s".repeat(48)).start();
+        Process server = serve(data, "--join=127.0.0.1:" + closedPort + "/" + "s".repeat(48))
+                .start();
         while (!Files.exists(data.resolve("tokens.unknown"))) {
             assertTrue(
                     server.isAlive(),

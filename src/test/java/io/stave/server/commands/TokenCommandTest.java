@@ -40,7 +40,7 @@ class TokenCommandTest {
     }
 
     @Test
-    void stdoutHasOnlyTheTokenAndANewDirectoryIsReported() throws IOException {
+    void tokenCreatePrintsOnlyTheTokenAndWarnsAboutANewDirectory() throws IOException {
         Path fresh = directory.resolve("fresh");
         run(new TokenCommand.Create(terminal), fresh, "shop", "--right=read");
         String token = out.toString(StandardCharsets.UTF_8).strip();
@@ -63,7 +63,7 @@ class TokenCommandTest {
     }
 
     @Test
-    void listAndRevokeCreateNoDirectory() {
+    void tokenListAndRevokeFailOnAMissingDirectory() {
         Path missing = directory.resolve("missing");
         assertThrows(CommandException.class, () -> run(new TokenCommand.ListAll(terminal), missing));
         assertThrows(CommandException.class, () -> run(new TokenCommand.Delete(terminal), missing, "shop"));
@@ -71,10 +71,10 @@ class TokenCommandTest {
     }
 
     @Test
-    void invalidNamespaceIsAUsageError() {
-        CommandException refusal = assertThrows(
+    void tokenCreateWithAnInvalidNamespaceIsAUsageError() {
+        CommandException error = assertThrows(
                 CommandException.class,
                 () -> run(new TokenCommand.Create(terminal), directory, "shop", "--namespace=a b"));
-        assertEquals(ExitCode.USAGE, refusal.exitCode());
+        assertEquals(ExitCode.USAGE, error.exitCode());
     }
 }

@@ -70,19 +70,19 @@ class ChangeFeedTest {
         assertTrue(CLIENT.send(delete, BodyHandlers.discarding()).statusCode() < 300);
     }
 
-    private CompletableFuture<HttpResponse<String>> ask(String query) {
+    private CompletableFuture<HttpResponse<String>> poll(String query) {
         return CLIENT.sendAsync(request("/api/v1/changes?" + query).build(), BodyHandlers.ofString());
     }
 
     private JsonObject changes(String query) {
-        HttpResponse<String> answer = ask(query).join();
-        assertEquals(200, answer.statusCode(), answer.body());
-        return new JsonObject(answer.body());
+        HttpResponse<String> response = poll(query).join();
+        assertEquals(200, response.statusCode(), response.body());
+        return new JsonObject(response.body());
     }
 
-    private static List<String> keys(JsonObject answer) {
+    private static List<String> keys(JsonObject response) {
         List<String> keys = new ArrayList<>();
-        for (Object change : answer.getJsonArray("changes")) {
+        for (Object change : response.getJsonArray("changes")) {
             JsonObject one = (JsonObject) change;
             keys.add((one.getBoolean("deleted") ? "-" : "") + one.getString("key"));
         }
@@ -93,20 +93,20 @@ class ChangeFeedTest {
     void longPollWaitsForAChangeUnderThePrefix() throws Exception {
         put("before", "1");
         String cursor = changes("prefix=a").getString("cursor");
-        CompletableFuture<HttpResponse<String>> waiting = ask("prefix=a&wait=1m&after=" + cursor);
+        CompletableFuture<HttpResponse<String>> waiting = poll("prefix=a&wait=1m&after=" + cursor);
         put("b", "1");
         assertFalse(waiting.isDone());
         put("a1", "1");
-        JsonObject answer = new JsonObject(waiting.join().body());
-        assertEquals(List.of("a1"), keys(answer));
+        JsonObject response = new JsonObject(waiting.join().body());
+        assertEquals(List.of("a1"), keys(response));
         delete("a1");
-        assertEquals(List.of("-a1"), keys(changes("prefix=a&wait=1m&after=" + answer.getString("cursor"))));
+        assertEquals(List.of("-a1"), keys(changes("prefix=a&wait=1m&after=" + response.getString("cursor"))));
         assertEquals(List.of("b", "a1", "-a1"), keys(changes("wait=1m&after=" + cursor)));
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void pollHasEveryAcknowledgedWrite(boolean syncs) throws Exception {
+    void changeFeedPollReturnsEveryAcknowledgedWrite(boolean syncs) throws Exception {
         Durability durability = syncs ? Durability.SYNC : Durability.OS;
         server.close();
         server = TestServer.in(directory).durability(durability).start();
@@ -121,7 +121,7 @@ class ChangeFeedTest {
         }
         put("earlier", "1".repeat(2_000_000));
         HttpResponse<String> idle =
-                ask("after=" + changes("").getString("cursor")).join();
+                poll("after=" + changes("").getString("cursor")).join();
         assertEquals(List.of(), keys(new JsonObject(idle.body())));
         assertEquals("0", idle.headers().firstValue("Stave-Lag").orElseThrow());
     }
@@ -132,7 +132,7 @@ class ChangeFeedTest {
     }
 
     @Test
-    void eventsTurnOffProxyBuffering() throws Exception {
+    void serverSentEventsDisableProxyBuffering() throws Exception {
         HttpResponse<InputStream> stream = openEvents();
         stream.body().close();
         assertEquals(List.of("no"), stream.headers().allValues("X-Accel-Buffering"));
@@ -158,16 +158,16 @@ class ChangeFeedTest {
     }
 
     @Test
-    void cursorWithOneWrongCharacterIsRejected() {
+    void changeFeedCursorWithOneWrongCharacterIsRejected() {
         String cursor = changes("").getString("cursor");
         for (int i = 0; i < cursor.length(); i++) {
             String wrong = cursor.substring(0, i) + (cursor.charAt(i) == 'z' ? 'y' : 'z') + cursor.substring(i + 1);
-            assertEquals(400, ask("after=" + wrong).join().statusCode(), wrong);
+            assertEquals(400, poll("after=" + wrong).join().statusCode(), wrong);
         }
     }
 
     @Test
-    void listReturnsACursorForLaterChanges() throws Exception {
+    void keyListingReturnsAChangeFeedCursorForLaterChanges() throws Exception {
         put("a1", "1");
         put("a2", "1");
         HttpResponse<String> list = CLIENT.send(
@@ -178,13 +178,13 @@ class ChangeFeedTest {
         assertEquals(List.of("-a2"), keys(changes("prefix=a&wait=1m&after=" + cursor)));
     }
 
-    private static JsonObject entry(JsonObject answer, String list, int place) {
-        return answer.getJsonArray(list).getJsonObject(place);
+    private static JsonObject entry(JsonObject response, String list, int place) {
+        return response.getJsonArray(list).getJsonObject(place);
     }
 
     /** A response carries up to 1 MiB of values. For larger ones it gives only the length. */
     @Test
-    void valuesAreIncludedUpToTheSizeLimit() throws Exception {
+    void changeFeedIncludesValuesUpToTheResponseSizeLimit() throws Exception {
         String cursor = changes("").getString("cursor");
         put("a", "1");
         put("b", "x".repeat(600_000));
@@ -208,7 +208,7 @@ class ChangeFeedTest {
     }
 
     @Test
-    void listWithValuesIsPagedBySize() throws Exception {
+    void keyListingWithValuesIsPagedByResponseSize() throws Exception {
         for (int i = 0; i < 5; i++) {
             put("a" + i, String.valueOf(i).repeat(500_000));
         }
@@ -236,14 +236,14 @@ class ChangeFeedTest {
     @Test
     void longPollReturnsEmptyOnTimeout() throws Exception {
         String cursor = changes("").getString("cursor");
-        JsonObject answer = changes("wait=1&after=" + cursor);
-        assertEquals(List.of(), keys(answer));
+        JsonObject response = changes("wait=1&after=" + cursor);
+        assertEquals(List.of(), keys(response));
         put("a", "1");
-        assertEquals(List.of("a"), keys(changes("wait=1m&after=" + answer.getString("cursor"))));
+        assertEquals(List.of("a"), keys(changes("wait=1m&after=" + response.getString("cursor"))));
     }
 
     @Test
-    void cursorAndPagingSurviveARestart() throws Exception {
+    void changeFeedCursorStaysValidAfterARestart() throws Exception {
         String cursor = changes("").getString("cursor");
         for (int i = 0; i < 5; i++) {
             put("key" + i, "1");
@@ -264,20 +264,20 @@ class ChangeFeedTest {
     }
 
     @Test
-    void cursorOfAnotherStoreIsRefused(@TempDir Path other) throws Exception {
+    void changeFeedCursorFromAnotherStoreIsRejected(@TempDir Path other) throws Exception {
         String cursor = changes("").getString("cursor");
         server.close();
         server = TestServer.in(other).start();
-        HttpResponse<String> answer = ask("after=" + cursor).join();
-        assertEquals(410, answer.statusCode(), answer.body());
-        assertEquals(410, ask("values=true&after=" + cursor).join().statusCode());
-        assertEquals(400, ask("after=nonsense").join().statusCode());
-        assertEquals(400, ask("values=true&after=nonsense").join().statusCode());
-        assertEquals(400, ask("wait=soon").join().statusCode());
+        HttpResponse<String> response = poll("after=" + cursor).join();
+        assertEquals(410, response.statusCode(), response.body());
+        assertEquals(410, poll("values=true&after=" + cursor).join().statusCode());
+        assertEquals(400, poll("after=nonsense").join().statusCode());
+        assertEquals(400, poll("values=true&after=nonsense").join().statusCode());
+        assertEquals(400, poll("wait=soon").join().statusCode());
     }
 
     @Test
-    void directoryCopyRejectsALaterCursor(@TempDir Path older) throws Exception {
+    void serverRestoredFromAnOldCopyRejectsANewerCursor(@TempDir Path older) throws Exception {
         put("base", "1");
         String shared = changes("").getString("cursor");
         server.close();
@@ -293,7 +293,7 @@ class ChangeFeedTest {
         server = TestServer.in(older).durability(Durability.SYNC).start();
         put("x", "1");
         put("y", "1");
-        assertEquals(410, ask("after=" + undone).join().statusCode());
+        assertEquals(410, poll("after=" + undone).join().statusCode());
         assertEquals(List.of("x", "y"), keys(changes("after=" + shared)));
         String released = shared.substring(0, shared.indexOf('.'));
         assertEquals(List.of("x", "y"), keys(changes("after=" + released)));
@@ -333,7 +333,7 @@ class ChangeFeedTest {
 
     /** Load balancers and pools open connections before they need them. */
     @Test
-    void shutdownDoesNotWaitForSilentConnections() throws Exception {
+    void shutdownDoesNotWaitForIdleConnections() throws Exception {
         try (Socket silent = new Socket(InetAddress.getLoopbackAddress(), server.httpPort())) {
             String unused = changes("").getString("cursor");
             long began = System.nanoTime();
@@ -347,13 +347,13 @@ class ChangeFeedTest {
     @Test
     void shutdownEndsALongPoll() {
         String cursor = changes("").getString("cursor");
-        CompletableFuture<HttpResponse<String>> waiting = ask("wait=1m&after=" + cursor);
+        CompletableFuture<HttpResponse<String>> waiting = poll("wait=1m&after=" + cursor);
         // Once the next response arrives, the server has accepted the connection.
         String unused = changes("").getString("cursor");
         long began = System.nanoTime();
         server.close();
         assertTrue(System.nanoTime() - began < 7_000_000_000L);
-        assertTrue(waiting.handle((answer, failure) -> true).join());
+        assertTrue(waiting.handle((response, failure) -> true).join());
         start();
     }
 }

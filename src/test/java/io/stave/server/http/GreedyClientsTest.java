@@ -112,7 +112,7 @@ class GreedyClientsTest {
     }
 
     private static List<String> requests() {
-        String known = "Authorization: Bearer " + TOKEN + "\r\n";
+        String authorization = "Authorization: Bearer " + TOKEN + "\r\n";
         List<String> requests = new ArrayList<>();
         for (String path : List.of(
                 "/kv/big",
@@ -124,15 +124,15 @@ class GreedyClientsTest {
                 "/api/v1/namespaces",
                 "/readyz",
                 "/api/v1/openapi.json")) {
-            requests.add(http1("GET " + path, known, "").repeat(300));
+            requests.add(http1("GET " + path, authorization, "").repeat(300));
         }
         requests.add(http1("GET /console.js", "", "").repeat(300));
-        requests.add(http1("PUT /kv/half", known + "Content-Length: " + MIB + "\r\n", "x".repeat(MIB - 1)));
+        requests.add(http1("PUT /kv/half", authorization + "Content-Length: " + MIB + "\r\n", "x".repeat(MIB - 1)));
         requests.add(http1("PUT /kv/half", "Content-Length: 9\r\nX: " + "x".repeat(30_000) + "\r\n", ""));
         requests.add("GET /kv/" + "x".repeat(250_000));
         String delete = "{\"op\":\"delete\",\"key\":\"a\"},";
         String batch = "[" + delete.repeat(9_999) + delete.replace("},", "}]");
-        requests.add(http1("POST /api/v1/batch", known + "Content-Length: " + batch.length() + "\r\n", batch)
+        requests.add(http1("POST /api/v1/batch", authorization + "Content-Length: " + batch.length() + "\r\n", batch)
                 .repeat(3));
         for (String method : List.of("Get", "Download", "Put", "Delete", "Add")) {
             requests.add(calls("/stave.v1.Store/" + method, TOKEN, "\22\3big"));
@@ -163,35 +163,38 @@ class GreedyClientsTest {
         }
     }
 
-    private int ask(String method, String path, byte[] body) throws InterruptedException {
+    private int statusOf(String method, String path, byte[] body) throws InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://localhost:" + port + path))
                 .timeout(Duration.ofSeconds(10))
                 .header("Authorization", "Bearer " + TOKEN)
                 .method(method, body.length == 0 ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(body))
                 .build();
         try {
-            HttpResponse<byte[]> answer = client.send(request, BodyHandlers.ofByteArray());
-            return answer.statusCode();
+            HttpResponse<byte[]> response = client.send(request, BodyHandlers.ofByteArray());
+            return response.statusCode();
         } catch (IOException e) {
             return 0;
         }
     }
 
     @Test
-    void greedyClientsDoNotStarveOthers(@TempDir Path directory) throws Exception {
+    void clientsThatNeverReadResponsesDoNotStarveOtherClients(@TempDir Path directory) throws Exception {
         serve(directory, FEW, requests(), MIB);
     }
 
     /** Input in small fragments uses many times its size in memory, and so does a call. */
     @Test
-    void manySmallGreedyClientsDoNotStarveOthers(@TempDir Path directory) throws Exception {
-        String known = "Authorization: Bearer " + TOKEN + "\r\n";
+    void manyClientsSendingTinyFragmentsDoNotStarveOtherClients(@TempDir Path directory) throws Exception {
+        String authorization = "Authorization: Bearer " + TOKEN + "\r\n";
         serve(
                 directory,
                 MANY,
                 List.of(
                         "GET /kv/a HTTP/1.1\r\nHost: localhost\r\n" + "a:\r\n".repeat(7_900),
-                        http1("PUT /kv/half", known + "Transfer-Encoding: chunked\r\n", "1\r\na\r\n".repeat(20_000)),
+                        http1(
+                                "PUT /kv/half",
+                                authorization + "Transfer-Encoding: chunked\r\n",
+                                "1\r\na\r\n".repeat(20_000)),
                         calls("/stave.v1.Store/Get", TOKEN, "\22\3big"),
                         lists()),
                 100);
@@ -230,8 +233,8 @@ class GreedyClientsTest {
                 }
             });
             reader.start();
-            assertEquals(200, ask("PUT", "/kv/big", new byte[MIB]));
-            assertEquals(200, ask("POST", "/api/v1/batch", manyKeys()));
+            assertEquals(200, statusOf("PUT", "/kv/big", new byte[MIB]));
+            assertEquals(200, statusOf("POST", "/api/v1/batch", manyKeys()));
             for (String request : requests) {
                 send(clients, request);
             }
@@ -239,11 +242,11 @@ class GreedyClientsTest {
             long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
             int status;
             do {
-                status = ask("PUT", "/kv/other", new byte[length]);
+                status = statusOf("PUT", "/kv/other", new byte[length]);
             } while (status != 200 && server.isAlive() && System.nanoTime() < until);
             assertEquals(200, status, log.toString());
-            assertEquals(200, ask("GET", "/livez", new byte[0]));
-            assertEquals(200, ask("GET", "/kv/other", new byte[0]));
+            assertEquals(200, statusOf("GET", "/livez", new byte[0]));
+            assertEquals(200, statusOf("GET", "/kv/other", new byte[0]));
             for (SocketChannel channel : greedy) {
                 channel.close();
             }

@@ -48,7 +48,7 @@ class HttpConformanceTest {
         server.close();
     }
 
-    private static String talk(String request) {
+    private static String sendRaw(String request) {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.httpPort())) {
             socket.setSoTimeout(60_000);
             socket.getOutputStream().write(request.getBytes(ISO_8859_1));
@@ -61,7 +61,7 @@ class HttpConformanceTest {
     /** Sends a request on a new connection, with a body if the method takes one. */
     private static String send(String line, String body, String... headers) {
         String length = line.startsWith("PUT") || line.startsWith("POST") ? "Content-Length: " + body.length() : "a: b";
-        return talk(line + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n" + length + "\r\n"
+        return sendRaw(line + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n" + length + "\r\n"
                 + String.join("\r\n", headers) + (headers.length == 0 ? "\r\n" : "\r\n\r\n") + body);
     }
 
@@ -73,25 +73,25 @@ class HttpConformanceTest {
         assertStatus(200, send("PUT " + path, value, headers));
     }
 
-    private static void assertStatus(int status, String answer) {
-        assertTrue(answer.startsWith("HTTP/1.1 " + status + " "), answer);
+    private static void assertStatus(int status, String response) {
+        assertTrue(response.startsWith("HTTP/1.1 " + status + " "), response);
     }
 
-    private static String header(String name, String answer) {
-        Matcher found = Pattern.compile("(?i)\r\n" + name + ": ([^\r]*)\r\n").matcher(answer);
+    private static String header(String name, String response) {
+        Matcher found = Pattern.compile("(?i)\r\n" + name + ": ([^\r]*)\r\n").matcher(response);
         return found.find() ? found.group(1) : "";
     }
 
     @Test
-    void contentEncodingIsPreserved() {
+    void contentEncodingOfAValueIsStoredAndReturned() {
         put("/kv/packed", "PACKED", "Content-Type: text/css", "Content-Encoding: gzip");
-        for (String answer : List.of(
+        for (String response : List.of(
                 get("/kv/packed"),
                 get("/kv/packed", "Range: bytes=0-2"),
                 get("/api/v1/keys/packed", "Accept: application/octet-stream"),
                 send("HEAD /kv/packed", ""))) {
-            assertEquals("gzip", header("content-encoding", answer), answer);
-            assertEquals("text/css", header("content-type", answer), answer);
+            assertEquals("gzip", header("content-encoding", response), response);
+            assertEquals("text/css", header("content-type", response), response);
         }
         assertTrue(get("/api/v1/keys/packed").contains("\"content_type\":\"text/css\",\"content_encoding\":\"gzip\""));
         put("/kv/packed", "x".repeat((1 << 20) + 1), "Content-Encoding: br", "Content-Encoding: gzip");
@@ -107,7 +107,7 @@ class HttpConformanceTest {
     }
 
     @Test
-    void cachesCanDistinguishJsonFromBytes() {
+    void jsonAndRawResponsesHaveDistinctEtagsAndAVaryHeader() {
         put("/kv/both", "x");
         String octets = "Accept: application/octet-stream";
         String json = header("etag", get("/api/v1/keys/both"));
@@ -131,7 +131,7 @@ class HttpConformanceTest {
     }
 
     @Test
-    void bodilessResponsesSendNoBody() {
+    void headAndNotModifiedResponsesHaveNoBody() {
         put("/kv/known", "12345");
         String known = get("/kv/known", "If-None-Match: *");
         assertTrue(known.endsWith("\r\n\r\n"), known);
@@ -147,10 +147,10 @@ class HttpConformanceTest {
 
     @Test
     void loadBalancerOptionsProbeSucceeds() {
-        String answer = talk("OPTIONS / HTTP/1.0\r\n\r\n");
-        assertTrue(answer.startsWith("HTTP/1.0 200 OK\r\n"), answer);
-        assertEquals("0", header("content-length", answer));
-        assertEquals("GET, HEAD", header("allow", answer));
+        String response = sendRaw("OPTIONS / HTTP/1.0\r\n\r\n");
+        assertTrue(response.startsWith("HTTP/1.0 200 OK\r\n"), response);
+        assertEquals("0", header("content-length", response));
+        assertEquals("GET, HEAD", header("allow", response));
         assertStatus(200, send("OPTIONS *", ""));
         assertEquals("GET, HEAD, PUT, DELETE", header("allow", send("OPTIONS /kv/a", "")));
         assertEquals("POST", header("allow", send("OPTIONS /api/v1/batch", "")));
@@ -158,7 +158,7 @@ class HttpConformanceTest {
     }
 
     @Test
-    void rangeIsIgnoredForAnEmptyValue() {
+    void rangeHeaderIsIgnoredForAnEmptyValue() {
         put("/kv/empty", "");
         for (String range : List.of("bytes=0-", "bytes=0-99", "bytes=-1")) {
             assertStatus(200, get("/kv/empty", "Range: " + range));
@@ -167,7 +167,7 @@ class HttpConformanceTest {
 
     /** Otherwise a resumed download could join parts of two different compressed encodings. */
     @Test
-    void ifRangeDoesNotMatchAWeakTag() {
+    void ifRangeDoesNotMatchAWeakEtag() {
         put("/kv/part", "12345");
         String tag = header("etag", get("/kv/part"));
         assertStatus(206, get("/kv/part", "Range: bytes=1-", "If-Range: " + tag));
@@ -175,40 +175,40 @@ class HttpConformanceTest {
     }
 
     @Test
-    void requestNeedsExactlyOneValidHost() {
+    void requestWithoutExactlyOneValidHostHeaderIsRejected() {
         String end = "Connection: close\r\n\r\n";
         for (String host : List.of("", "Host: localhost\r\nHost: localhost\r\n", "Host: a/b\r\n", "Host: a:b\r\n")) {
-            assertStatus(400, talk("GET /livez HTTP/1.1\r\n" + host + end));
+            assertStatus(400, sendRaw("GET /livez HTTP/1.1\r\n" + host + end));
         }
-        assertTrue(talk("GET /livez HTTP/1.0\r\n\r\n").startsWith("HTTP/1.0 200"));
+        assertTrue(sendRaw("GET /livez HTTP/1.0\r\n\r\n").startsWith("HTTP/1.0 200"));
         // The host in the request line takes precedence, so a web page on that host gets no access.
-        assertStatus(421, talk("GET http://example.com/kv/a HTTP/1.1\r\nHost: localhost\r\n" + end));
-        assertStatus(404, talk("GET http://localhost/kv/absent HTTP/1.1\r\nHost: example.com\r\n" + end));
+        assertStatus(421, sendRaw("GET http://example.com/kv/a HTTP/1.1\r\nHost: localhost\r\n" + end));
+        assertStatus(404, sendRaw("GET http://localhost/kv/absent HTTP/1.1\r\nHost: example.com\r\n" + end));
     }
 
     @Test
     void everyResponseHasADateHeader() {
         put("/kv/dated", "x");
-        for (String answer : List.of(
+        for (String response : List.of(
                 get("/kv/dated"),
                 get("/kv/dated", "If-None-Match: *"),
                 get("/kv/absent"),
                 get("/"),
-                talk("no request\r\n\r\n"))) {
-            assertTrue(DATE.matcher(answer).find(), answer);
+                sendRaw("no request\r\n\r\n"))) {
+            assertTrue(DATE.matcher(response).find(), response);
         }
     }
 
     @Test
-    void bodyOverQuotaIsRejectedBeforeContinue() {
-        String answer = talk("PUT /kv/a?namespace=small HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\n"
+    void bodyOverQuotaIsRejectedWithoutSending100Continue() {
+        String response = sendRaw("PUT /kv/a?namespace=small HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\n"
                 + "Content-Length: 50000000\r\n\r\n");
-        assertStatus(507, answer);
-        assertTrue(answer.contains("QUOTA_EXCEEDED"), answer);
+        assertStatus(507, response);
+        assertTrue(response.contains("QUOTA_EXCEEDED"), response);
     }
 
     @Test
-    void repeatedHeadersFormAList() {
+    void repeatedConditionalHeadersAreTreatedAsOneList() {
         put("/kv/listed", "x");
         String tag = header("etag", get("/kv/listed"));
         assertStatus(304, get("/kv/listed", "If-None-Match: \"0\"", "If-None-Match: " + tag));
@@ -219,14 +219,14 @@ class HttpConformanceTest {
     void malformedTransferEncodingIsRejected() {
         String put = "PUT /kv/chunks HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nTransfer-Encoding: ";
         String whole = "5;a=b\r\nhello\r\n0\r\nX: y\r\n\r\n";
-        assertStatus(200, talk(put + "Chunked\r\n\r\n" + whole));
-        assertStatus(501, talk(put + "gzip, chunked\r\n\r\n" + whole));
-        assertStatus(400, talk(put + "gzip\r\n\r\n" + whole));
-        assertStatus(400, talk(put + "chunked\r\nContent-Length: 5\r\n\r\n" + whole));
-        assertStatus(400, talk(put + "chunked\r\n\r\nz\r\nhello\r\n0\r\n\r\n"));
-        assertStatus(400, talk(put + "chunked\r\n\r\n5\r\nhello and more\r\n0\r\n\r\n"));
+        assertStatus(200, sendRaw(put + "Chunked\r\n\r\n" + whole));
+        assertStatus(501, sendRaw(put + "gzip, chunked\r\n\r\n" + whole));
+        assertStatus(400, sendRaw(put + "gzip\r\n\r\n" + whole));
+        assertStatus(400, sendRaw(put + "chunked\r\nContent-Length: 5\r\n\r\n" + whole));
+        assertStatus(400, sendRaw(put + "chunked\r\n\r\nz\r\nhello\r\n0\r\n\r\n"));
+        assertStatus(400, sendRaw(put + "chunked\r\n\r\n5\r\nhello and more\r\n0\r\n\r\n"));
         assertTrue(get("/kv/chunks").endsWith("\r\n\r\nhello"));
-        String old = talk("PUT /kv/old HTTP/1.0\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\nx");
+        String old = sendRaw("PUT /kv/old HTTP/1.0\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\nx");
         assertFalse(old.contains(" 100 "), old);
     }
 }

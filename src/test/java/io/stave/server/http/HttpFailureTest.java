@@ -185,7 +185,7 @@ class HttpFailureTest {
         store.close();
     }
 
-    private CompletableFuture<HttpResponse<String>> sendLater(
+    private CompletableFuture<HttpResponse<String>> sendAsync(
             String method, String path, String body, String... headers) {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://localhost:" + port + path))
                 .method(method, body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body));
@@ -196,11 +196,11 @@ class HttpFailureTest {
     }
 
     private HttpResponse<String> send(String method, String path, String body, String... headers) {
-        return sendLater(method, path, body, headers).join();
+        return sendAsync(method, path, body, headers).join();
     }
 
-    private HttpResponse<String> putWith(Throwable trouble) {
-        failure = trouble;
+    private HttpResponse<String> putWith(Throwable error) {
+        failure = error;
         HttpResponse<String> response = send("PUT", "/kv/a", "x");
         failure = null;
         return response;
@@ -232,7 +232,7 @@ class HttpFailureTest {
     }
 
     @Test
-    void wokenLongPollWaitsForMemory() {
+    void changeFeedResponseWaitsUntilMemoryIsAvailable() {
         String path = changeLongKey();
         executing = () -> {
             executing = () -> {};
@@ -243,7 +243,7 @@ class HttpFailureTest {
     }
 
     @Test
-    void changeResponseKeepsEnoughMemoryToBeSent() {
+    void changeFeedResponseIsSentEvenIfMemoryRunsOutMeanwhile() {
         String path = changeLongKey();
         executing = () -> executing = () -> {
             long unused = takeAllMemory();
@@ -261,7 +261,7 @@ class HttpFailureTest {
     }
 
     @Test
-    void nonAtomicBatchDoesNotClaimNothingWasWritten() {
+    void failedNonAtomicBatchWarnsThatSomeOperationsMayHaveApplied() {
         executing = () -> failure = new ServiceException(Reason.DISK_FULL, "nothing was written");
         HttpResponse<String> response = send("POST", "/api/v1/batch?atomic=false", """
                 {"operations": [{"op": "put", "key": "a", "value": "1"}, {"op": "put", "key": "b", "value": "2"}]}""");
@@ -270,7 +270,7 @@ class HttpFailureTest {
     }
 
     @Test
-    void errorsIndicateWhetherToRetry() {
+    void serviceErrorsMapToHttpStatusAndRetryAfter() {
         HttpResponse<String> unavailable = putWith(Reason.UNAVAILABLE);
         assertEquals(503, unavailable.statusCode());
         assertEquals("1", unavailable.headers().firstValue("Retry-After").orElse(""));
@@ -283,7 +283,7 @@ class HttpFailureTest {
     }
 
     @Test
-    void unavailableServiceTellsOnlyAnEventSourceToReconnect() {
+    void unavailableErrorIsA503ExceptOnEventStreamsWhichReconnect() {
         failure = new ServiceException(Reason.UNAVAILABLE, "no\nleader");
         HttpResponse<String> events = send("GET", "/api/v1/changes", "", "Accept", "text/event-stream");
         assertEquals(200, events.statusCode());
@@ -300,7 +300,7 @@ class HttpFailureTest {
     }
 
     @Test
-    void readinessCanExcludeALowDiskButNothingElse() {
+    void readinessProbeCanExcludeOnlyTheDiskCheck() {
         DiskRoom low = new DiskRoom(DiskRoom.Level.EXHAUSTED, 1, 0);
         health = new StoreHealth(true, true, true, true, low, List.of("the disk is low"));
         assertEquals(503, send("GET", "/readyz", "").statusCode());
@@ -314,9 +314,9 @@ class HttpFailureTest {
     }
 
     @Test
-    void busyServiceIsRetried() {
+    void writeIsRetriedInternallyWhileTheServiceIsBusy() {
         failure = new ServiceException(Reason.BUSY, "busy");
-        CompletableFuture<HttpResponse<String>> put = sendLater("PUT", "/kv/a", "x");
+        CompletableFuture<HttpResponse<String>> put = sendAsync("PUT", "/kv/a", "x");
         assertEquals(200, send("GET", "/readyz", "").statusCode());
         assertFalse(put.isDone());
         failure = null;
@@ -327,7 +327,7 @@ class HttpFailureTest {
 
     /** Otherwise the client would wait for the value's full length. */
     @Test
-    void unreadableLargeValueGivesACorrectlyFramedError() {
+    void corruptLargeValueGivesACompleteErrorResponse() {
         assertEquals(200, send("PUT", "/kv/long", "x".repeat(3_000_000)).statusCode());
         damage = new ServiceException(Reason.DAMAGED, "said why");
         for (String range : new String[] {"bytes=0-", "bytes=1-2000000"}) {
@@ -361,13 +361,13 @@ class HttpFailureTest {
     }
 
     @Test
-    void tokensEnforceTheirRights() throws IOException {
+    void httpRequestsAreLimitedToTheRightsOfTheirToken() throws IOException {
         String reader = access.create(new Grant("reader", Right.READ, null));
         String shop = access.create(new Grant("shop", Right.WRITE, Namespace.of("shop")));
 
-        HttpResponse<String> stranger = send("GET", "/kv/a", "");
-        assertEquals(401, stranger.statusCode());
-        assertTrue(stranger.headers().firstValue("WWW-Authenticate").orElse("").startsWith("Basic "));
+        HttpResponse<String> anonymous = send("GET", "/kv/a", "");
+        assertEquals(401, anonymous.statusCode());
+        assertTrue(anonymous.headers().firstValue("WWW-Authenticate").orElse("").startsWith("Basic "));
         assertEquals(401, send("GET", "/kv/a", "", "Authorization", "Bearer x").statusCode());
         assertEquals(400, send("GET", "/kv/a", "", "Authorization", "x").statusCode());
         assertEquals(401, send("GET", "/metrics", "").statusCode());
@@ -417,8 +417,8 @@ class HttpFailureTest {
                 assertEquals(go, new String(socket.getInputStream().readNBytes(go.length()), UTF_8));
                 assertTrue(access.delete("leaver"));
                 socket.getOutputStream().write("x".repeat(length).getBytes(UTF_8));
-                String answer = new String(socket.getInputStream().readAllBytes(), UTF_8);
-                assertTrue(answer.startsWith("HTTP/1.1 401"), answer);
+                String reply = new String(socket.getInputStream().readAllBytes(), UTF_8);
+                assertTrue(reply.startsWith("HTTP/1.1 401"), reply);
             }
             assertEquals(
                     404,
@@ -429,7 +429,7 @@ class HttpFailureTest {
 
     /** Otherwise two clients could both be told that they created the key. */
     @Test
-    void chunkedValueConditionIsCheckedAtCommit() throws IOException {
+    void conditionalPutOfALargeValueIsCheckedAtCommit() throws IOException {
         int length = Value.CHUNK_LENGTH + 1;
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             String head = "PUT /kv/lock HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: " + length
@@ -439,35 +439,35 @@ class HttpFailureTest {
             assertEquals(go, new String(socket.getInputStream().readNBytes(go.length()), UTF_8));
             assertEquals(200, send("PUT", "/kv/lock", "other").statusCode());
             socket.getOutputStream().write("x".repeat(length).getBytes(UTF_8));
-            String answer = new String(socket.getInputStream().readAllBytes(), UTF_8);
-            assertTrue(answer.startsWith("HTTP/1.1 412"), answer);
+            String reply = new String(socket.getInputStream().readAllBytes(), UTF_8);
+            assertTrue(reply.startsWith("HTTP/1.1 412"), reply);
         }
         assertEquals("other", send("GET", "/kv/lock", "").body());
     }
 
-    private static void assertRefused(Code status, GrpcClient caller, GetRequest request) {
-        StatusRuntimeException refusal = assertThrows(
+    private static void assertRejected(Code status, GrpcClient caller, GetRequest request) {
+        StatusRuntimeException rejection = assertThrows(
                 StatusRuntimeException.class, () -> caller.call("Get", request, GetResponse.getDefaultInstance()));
-        assertEquals(status, refusal.getStatus().getCode(), refusal.toString());
+        assertEquals(status, rejection.getStatus().getCode(), rejection.toString());
     }
 
     @Test
-    void grpcCallsRequireTheSameTokens() throws IOException {
+    void grpcCallsAreAuthorizedWithTheSameTokensAsHttp() throws IOException {
         String shop = access.create(new Grant("shop", Right.READ, Namespace.of("shop")));
         GetRequest other = GetRequest.newBuilder().setNamespace("other").build();
         GetRequest own = GetRequest.newBuilder().setNamespace("shop").build();
         try (GrpcClient unknown = new GrpcClient(http2Port);
                 GrpcClient known = new GrpcClient(http2Port, "authorization", "Bearer " + shop)) {
-            assertRefused(Code.UNAUTHENTICATED, unknown, own);
-            assertRefused(Code.PERMISSION_DENIED, known, other);
-            assertRefused(Code.NOT_FOUND, known, own);
-            failure = new ServiceException(Reason.OUTCOME_UNKNOWN, "nobody knows");
-            assertRefused(Code.UNKNOWN, known, own);
+            assertRejected(Code.UNAUTHENTICATED, unknown, own);
+            assertRejected(Code.PERMISSION_DENIED, known, other);
+            assertRejected(Code.NOT_FOUND, known, own);
+            failure = new ServiceException(Reason.OUTCOME_UNKNOWN, "outcome unknown");
+            assertRejected(Code.UNKNOWN, known, own);
         }
     }
 
     @Test
-    void slowGrpcCallIsAbortedWithoutAffectingOthers() {
+    void stalledGrpcUploadTimesOutWithoutClosingTheConnection() {
         CompletableFuture<Throwable> end = new CompletableFuture<>();
         try (GrpcClient caller = new GrpcClient(http2Port)) {
             StreamObserver<UploadRequest> upload = caller.send(
@@ -476,11 +476,11 @@ class HttpFailureTest {
                     PutResponse.getDefaultInstance(),
                     new StreamObserver<>() {
                         @Override
-                        public void onNext(PutResponse answer) {}
+                        public void onNext(PutResponse reply) {}
 
                         @Override
-                        public void onError(Throwable refusal) {
-                            end.complete(refusal);
+                        public void onError(Throwable rejection) {
+                            end.complete(rejection);
                         }
 
                         @Override
@@ -492,15 +492,15 @@ class HttpFailureTest {
             while (memory.reserved() == 0) { // the upload has not started yet
                 Thread.onSpinWait();
             }
-            pass(SlowClients.BODY_SECONDS + 1);
+            advanceSeconds(SlowClients.BODY_SECONDS + 1);
             assertEquals(
                     Code.DEADLINE_EXCEEDED, Status.fromThrowable(end.join()).getCode());
-            assertRefused(Code.NOT_FOUND, caller, GetRequest.getDefaultInstance());
+            assertRejected(Code.NOT_FOUND, caller, GetRequest.getDefaultInstance());
             assertEquals(0, memory.reserved());
         }
     }
 
-    private void pass(int seconds) {
+    private void advanceSeconds(int seconds) {
         CompletableFuture<Void> passed = new CompletableFuture<>();
         context.runOnContext(here -> {
             for (int i = 0; i < seconds; i++) {
@@ -525,7 +525,7 @@ class HttpFailureTest {
                 }
             });
             while (!last.isDone()) {
-                pass(1);
+                advanceSeconds(1);
             }
             return last.join();
         }
@@ -542,27 +542,27 @@ class HttpFailureTest {
     }
 
     @Test
-    void bodyAboveTheMinimumRateDoesNotTimeOut() throws IOException {
+    void slowRequestBodyAboveTheMinimumRateDoesNotTimeOut() throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             int length = SlowClients.MIN_BYTES_PER_SECOND * 3 * SlowClients.BODY_SECONDS;
             String head = "PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: "
                     + (length + 1) + "\r\n\r\n";
             socket.getOutputStream().write((head + "x".repeat(length)).getBytes(UTF_8));
             assertEquals(200, send("GET", "/livez", "").statusCode());
-            pass(2 * SlowClients.BODY_SECONDS);
+            advanceSeconds(2 * SlowClients.BODY_SECONDS);
             socket.getOutputStream().write('x');
-            String answer = new String(socket.getInputStream().readAllBytes(), UTF_8);
-            assertTrue(answer.startsWith("HTTP/1.1 200"), answer);
+            String reply = new String(socket.getInputStream().readAllBytes(), UTF_8);
+            assertTrue(reply.startsWith("HTTP/1.1 200"), reply);
         }
     }
 
     @Test
-    void largeRequestsWaitForMemory() {
+    void largeRequestWaitsForMemoryWhileSmallOnesProceed() {
         long taken = 0;
         while (memory.tryReserve(MemoryBudget.SMALL)) {
             taken += MemoryBudget.SMALL;
         }
-        CompletableFuture<HttpResponse<String>> put = sendLater("PUT", "/kv/large", "x".repeat(1 << 20));
+        CompletableFuture<HttpResponse<String>> put = sendAsync("PUT", "/kv/large", "x".repeat(1 << 20));
         assertEquals(200, send("PUT", "/kv/small", "x").statusCode());
         assertFalse(put.isDone());
         memory.release(taken);
@@ -574,19 +574,19 @@ class HttpFailureTest {
     void disconnectedClientsLeakNoMemory() throws IOException {
         String head = " /kv/long HTTP/1.1\r\nHost: localhost\r\n";
         String put = "PUT" + head + "Expect: 100-continue\r\nContent-Length: 9000000\r\n\r\n";
-        leave(put, "HTTP/1.1 100 Continue");
+        sendAndDisconnect(put, "HTTP/1.1 100 Continue");
         assertEquals(200, send("PUT", "/kv/long", "x".repeat(9_000_000)).statusCode());
-        leave("GET" + head + "\r\n", "HTTP/1.1 200 OK");
+        sendAndDisconnect("GET" + head + "\r\n", "HTTP/1.1 200 OK");
     }
 
-    private void leave(String request, String first) throws IOException {
+    private void sendAndDisconnect(String request, String first) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.getOutputStream().write(request.getBytes(UTF_8));
             assertEquals(first, new String(socket.getInputStream().readNBytes(first.length()), UTF_8));
             assertTrue(memory.reserved() > 0);
         }
         while (memory.reserved() > 0) {
-            pass(0);
+            advanceSeconds(0);
         }
     }
 }

@@ -94,14 +94,14 @@ class HttpFrontEndTest {
         return header(response, "ETag");
     }
 
-    private static void assertRefused(int status, String code, HttpResponse<byte[]> response) {
+    private static void assertRejected(int status, String code, HttpResponse<byte[]> response) {
         assertEquals(status, response.statusCode(), text(response));
         assertTrue(text(response).startsWith("{\"error\":\"" + code + "\""), text(response));
         assertEquals("application/json", header(response, "Content-Type"));
     }
 
     /** Sends a request and reads until the server closes the connection. */
-    private static String talk(String request) throws IOException {
+    private static String sendRaw(String request) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.httpPort())) {
             socket.setSoTimeout(60_000);
             socket.getOutputStream().write(request.getBytes(ISO_8859_1));
@@ -131,7 +131,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void storedHtmlIsSandboxed() {
+    void storedHtmlIsServedWithASandboxPolicy() {
         put("/kv/page", "<script>", "Content-Type", "text/html");
         HttpResponse<byte[]> got = get("/kv/page");
         assertEquals("sandbox", header(got, "Content-Security-Policy"));
@@ -139,7 +139,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void jsonHasTheValueInBase64() {
+    void jsonResponseContainsTheValueInBase64() {
         String version = tag(put("/api/v1/keys/json", "world")).replace("\"", "");
         HttpResponse<byte[]> got = get("/api/v1/keys/json");
         assertEquals(
@@ -150,7 +150,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void hashIsReturnedAsJsonWithItsContentType() throws IOException {
+    void redisHashIsReturnedAsJsonOverHttp() throws IOException {
         try (RawClient client = new RawClient(server.redisPort())) {
             assertEquals(":2", client.call("HSET", "hash", "name", "lamp\n\"1\"", "", ""));
             HttpResponse<byte[]> got = get("/kv/hash");
@@ -175,11 +175,11 @@ class HttpFrontEndTest {
                             .statusCode());
             assertEquals("[a, 2, b, ]", client.call("HGETALL", "put"));
             for (byte[] none : new byte[][] {{}, {5, 'a'}, {1, 'a'}, {-1, -1, -1, -1, -1, -1}}) {
-                assertRefused(
+                assertRejected(
                         400, "INVALID_REQUEST", send("PUT", "/kv/put?type=hash", BodyPublishers.ofByteArray(none)));
             }
-            assertRefused(400, "INVALID_REQUEST", put("/kv/put?type=list", ""));
-            assertRefused(413, "VALUE_TOO_LONG", put("/kv/put?type=hash", "x".repeat(2 << 20)));
+            assertRejected(400, "INVALID_REQUEST", put("/kv/put?type=list", ""));
+            assertRejected(413, "VALUE_TOO_LONG", put("/kv/put?type=hash", "x".repeat(2 << 20)));
             String operation =
                     "[{\"op\":\"put\",\"key\":\"put\",\"type\":\"hash\",\"encoding\":\"base64\",\"value\":\"AWIA\"}]";
             assertEquals(
@@ -191,15 +191,15 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void absentKeysAreNotFound() {
-        assertRefused(404, "KEY_NOT_FOUND", get("/kv/absent"));
-        assertRefused(404, "KEY_NOT_FOUND", get("/api/v1/keys/absent"));
-        assertRefused(404, "KEY_NOT_FOUND", delete("/kv/absent"));
+    void missingKeyReturns404() {
+        assertRejected(404, "KEY_NOT_FOUND", get("/kv/absent"));
+        assertRejected(404, "KEY_NOT_FOUND", get("/api/v1/keys/absent"));
+        assertRejected(404, "KEY_NOT_FOUND", delete("/kv/absent"));
         assertTrue(text(get("/kv/absent")).contains("\"key\":\"absent\""));
     }
 
     @Test
-    void deletedKeysAreGone() {
+    void deletedKeyReturns404() {
         put("/kv/deleted", "x");
         HttpResponse<byte[]> deleted = delete("/api/v1/keys/deleted");
         assertTrue(text(deleted).matches("\\{\"key\":\"deleted\",\"deleted\":true,\"tombstone_version\":\\d+}\n"));
@@ -207,7 +207,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void keysMayHaveAnyBytes() {
+    void keysMayContainArbitraryBytes() {
         put("/kv/any/a//b%2Fc%20d+e", "1");
         assertEquals("1", text(get("/kv/any%2Fa//b/c%20d%2Be")));
         put("/kv/?key64=_wA", "2");
@@ -215,8 +215,8 @@ class HttpFrontEndTest {
         assertTrue(text(get("/api/v1/keys?key64=%2FwA=")).startsWith("{\"key64\":\"_wA\""));
         put("/kv?key64=", "3");
         assertEquals("3", text(get("/kv/?key64=")));
-        assertRefused(400, "INVALID_REQUEST", get("/kv/"));
-        assertRefused(400, "KEY_TOO_LONG", get("/kv/" + "k".repeat(65_001)));
+        assertRejected(400, "INVALID_REQUEST", get("/kv/"));
+        assertRejected(400, "KEY_TOO_LONG", get("/kv/" + "k".repeat(65_001)));
     }
 
     @Test
@@ -224,18 +224,18 @@ class HttpFrontEndTest {
         HttpResponse<byte[]> first = put("/kv/cas", "1", "If-None-Match", "*");
         assertEquals(200, first.statusCode());
         HttpResponse<byte[]> again = put("/kv/cas", "2", "If-None-Match", "*");
-        assertRefused(412, "PRECONDITION_FAILED", again);
+        assertRejected(412, "PRECONDITION_FAILED", again);
         assertEquals(tag(first), tag(again));
 
         HttpResponse<byte[]> second = put("/kv/cas", "2", "If-Match", tag(first));
         assertEquals(200, second.statusCode());
-        assertRefused(412, "PRECONDITION_FAILED", put("/kv/cas", "3", "If-Match", tag(first)));
-        assertRefused(412, "PRECONDITION_FAILED", put("/kv/cas", "3", "If-Match", "\"no version\""));
-        assertRefused(412, "PRECONDITION_FAILED", delete("/kv/cas", "If-Match", tag(first)));
+        assertRejected(412, "PRECONDITION_FAILED", put("/kv/cas", "3", "If-Match", tag(first)));
+        assertRejected(412, "PRECONDITION_FAILED", put("/kv/cas", "3", "If-Match", "\"no version\""));
+        assertRejected(412, "PRECONDITION_FAILED", delete("/kv/cas", "If-Match", tag(first)));
         assertEquals("2", text(get("/kv/cas")));
         assertEquals(200, delete("/kv/cas", "If-Match", tag(second)).statusCode());
-        assertRefused(412, "PRECONDITION_FAILED", put("/kv/cas", "3", "If-Match", "*"));
-        assertRefused(400, "INVALID_REQUEST", put("/kv/cas", "3", "If-None-Match", "\"1\""));
+        assertRejected(412, "PRECONDITION_FAILED", put("/kv/cas", "3", "If-Match", "*"));
+        assertRejected(400, "INVALID_REQUEST", put("/kv/cas", "3", "If-None-Match", "\"1\""));
     }
 
     @Test
@@ -246,7 +246,7 @@ class HttpFrontEndTest {
         assertEquals(tag, tag(known));
         assertEquals(200, get("/kv/known", "If-None-Match", "\"0\"").statusCode());
         assertEquals(200, get("/kv/known", "If-Match", tag).statusCode());
-        assertRefused(412, "PRECONDITION_FAILED", get("/kv/known", "If-Match", "\"0\""));
+        assertRejected(412, "PRECONDITION_FAILED", get("/kv/known", "If-Match", "\"0\""));
     }
 
     @Test
@@ -263,11 +263,11 @@ class HttpFrontEndTest {
                 200, get("/kv/part", "Range", "bytes=9-", "If-Range", "\"0\"").statusCode());
         assertEquals(200, get("/kv/part", "Range", "bytes=0-1,3-4").statusCode());
         HttpResponse<byte[]> none = get("/kv/part", "Range", "bytes=10-");
-        assertRefused(416, "NO_SUCH_RANGE", none);
+        assertRejected(416, "NO_SUCH_RANGE", none);
         assertEquals("bytes */10", header(none, "Content-Range"));
     }
 
-    private void assertLives(String ttl, long seconds) {
+    private void assertTtl(String ttl, long seconds) {
         long began = System.nanoTime();
         assertTrue(text(put("/kv/ttl?ttl=" + ttl, "x")).contains("\"expires\":\""));
         long left = new JsonObject(text(get("/api/v1/keys/ttl"))).getLong("ttl");
@@ -275,16 +275,16 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void valuesExpire() {
-        assertLives("2h", 7200);
+    void ttlParameterSetsTheExpiryAndIsValidated() {
+        assertTtl("2h", 7200);
         assertFalse(header(get("/kv/ttl"), "Stave-Expires").isEmpty());
-        assertLives("90", 90);
+        assertTtl("90", 90);
         put("/kv/ttl", "x");
         assertTrue(text(get("/api/v1/keys/ttl")).contains("\"ttl\":null"));
         for (String wrong : List.of("0", "-1", "1x", "", "40000d", "9999999999")) {
-            assertRefused(400, "INVALID_REQUEST", put("/kv/ttl?ttl=" + wrong, "x"));
+            assertRejected(400, "INVALID_REQUEST", put("/kv/ttl?ttl=" + wrong, "x"));
         }
-        assertRefused(400, "INVALID_REQUEST", put("/kv/ttl?tll=9", "x"));
+        assertRejected(400, "INVALID_REQUEST", put("/kv/ttl?tll=9", "x"));
     }
 
     @Test
@@ -294,7 +294,7 @@ class HttpFrontEndTest {
         assertEquals("1", text(get("/kv/spaced", "Stave-Namespace", "one")));
         assertEquals("2", text(get("/kv/spaced?namespace=two")));
         assertEquals(404, get("/kv/spaced").statusCode());
-        assertRefused(400, "INVALID_NAMESPACE", get("/kv/spaced?namespace=a/b"));
+        assertRejected(400, "INVALID_NAMESPACE", get("/kv/spaced?namespace=a/b"));
     }
 
     @Test
@@ -303,24 +303,27 @@ class HttpFrontEndTest {
         for (int i = 0; i < 2; i++) {
             last = get("/kv/a?namespace=busy");
         }
-        assertRefused(429, "TOO_MANY_REQUESTS", last);
+        assertRejected(429, "TOO_MANY_REQUESTS", last);
         assertEquals("1", header(last, "Retry-After"));
     }
 
     @Test
-    void idempotentRequestsExecuteOnce() {
+    void requestsWithTheSameIdempotencyKeyExecuteOnce() {
         HttpResponse<byte[]> first = put("/kv/once", "1", "Idempotency-Key", "a", "If-None-Match", "*");
         HttpResponse<byte[]> again = put("/kv/once", "1", "Idempotency-Key", "a", "If-None-Match", "*");
         assertEquals(200, again.statusCode());
         assertEquals(tag(first), tag(again));
         first = put("/kv/lock?ttl=1h", "1", "Idempotency-Key", "lock");
-        assertEquals(text(first), text(put("/kv/lock?ttl=1h", "1", "Idempotency-Key", "lock")), "when it expires");
-        assertRefused(422, "IDEMPOTENCY_KEY_REUSED", put("/kv/once", "2", "Idempotency-Key", "a"));
-        assertRefused(422, "IDEMPOTENCY_KEY_REUSED", delete("/kv/once", "Idempotency-Key", "a"));
+        assertEquals(
+                text(first),
+                text(put("/kv/lock?ttl=1h", "1", "Idempotency-Key", "lock")),
+                "the retry should report the same expiry");
+        assertRejected(422, "IDEMPOTENCY_KEY_REUSED", put("/kv/once", "2", "Idempotency-Key", "a"));
+        assertRejected(422, "IDEMPOTENCY_KEY_REUSED", delete("/kv/once", "Idempotency-Key", "a"));
         assertEquals(200, delete("/kv/once", "Idempotency-Key", "b").statusCode());
         assertEquals(200, delete("/kv/once", "Idempotency-Key", "b").statusCode());
         BodyPublisher large = BodyPublishers.ofByteArray(new byte[(1 << 20) + 1]);
-        assertRefused(413, "VALUE_TOO_LONG", send("PUT", "/kv/once", large, "Idempotency-Key", "c"));
+        assertRejected(413, "VALUE_TOO_LONG", send("PUT", "/kv/once", large, "Idempotency-Key", "c"));
     }
 
     private static HttpResponse<byte[]> batch(String json, String... headers) {
@@ -346,7 +349,7 @@ class HttpFrontEndTest {
 
         HttpResponse<byte[]> refused = batch(
                 "[{\"op\":\"delete\",\"key\":\"batch/a\"}," + "{\"op\":\"delete\",\"key\":\"batch/b\",\"if\":1}]");
-        assertRefused(412, "PRECONDITION_FAILED", refused);
+        assertRejected(412, "PRECONDITION_FAILED", refused);
         assertTrue(text(refused).contains("\"key\":\"batch/b\""), text(refused));
         assertTrue(text(refused).contains("operation 2"), text(refused));
         assertEquals(200, get("/kv/batch/a").statusCode());
@@ -366,8 +369,8 @@ class HttpFrontEndTest {
                 text(done));
         assertEquals("2", text(get("/kv/each/a")));
         String condition = puts + ",{\"op\":\"delete\",\"key\":\"each/a\",\"if\":\"present\"}]";
-        assertRefused(400, "INVALID_REQUEST", send("POST", path, BodyPublishers.ofString(condition)));
-        assertRefused(400, "INVALID_REQUEST", send("POST", path + "s", BodyPublishers.ofString(puts + "]")));
+        assertRejected(400, "INVALID_REQUEST", send("POST", path, BodyPublishers.ofString(condition)));
+        assertRejected(400, "INVALID_REQUEST", send("POST", path + "s", BodyPublishers.ofString(puts + "]")));
         assertEquals("2", text(get("/kv/each/a")));
     }
 
@@ -390,9 +393,9 @@ class HttpFrontEndTest {
                 "[{\"op\":\"delete\",\"key\":\"a\",\"if\":\"new\"}]",
                 "[{\"op\":\"delete\",\"key\":\"a\"}",
                 "[{\"op\":\"delete\",\"key\":\"a\"}] 1")) {
-            assertRefused(400, "INVALID_REQUEST", batch(wrong));
+            assertRejected(400, "INVALID_REQUEST", batch(wrong));
         }
-        assertRefused(413, "BATCH_TOO_LONG", batch(" ".repeat((1 << 20) + 1)));
+        assertRejected(413, "BATCH_TOO_LONG", batch(" ".repeat((1 << 20) + 1)));
     }
 
     @Test
@@ -407,7 +410,7 @@ class HttpFrontEndTest {
         assertEquals(
                 "{\"keys\":[{\"key64\":\"_w\"}]}\n", text(get("/api/v1/keys?namespace=list&limit=3&cursor=" + cursor)));
         assertEquals("{\"keys\":[{\"key\":\"b\"}]}\n", text(get("/api/v1/keys?namespace=list&prefix=b")));
-        assertRefused(400, "INVALID_REQUEST", get("/api/v1/keys?limit=0"));
+        assertRejected(400, "INVALID_REQUEST", get("/api/v1/keys?limit=0"));
     }
 
     @Test
@@ -424,7 +427,7 @@ class HttpFrontEndTest {
         assertArrayEquals(
                 Arrays.copyOfRange(value, from, to),
                 get("/kv/long", "Range", "bytes=" + from + "-" + (to - 1)).body());
-        assertRefused(406, "VALUE_TOO_LONG", get("/api/v1/keys/long"));
+        assertRejected(406, "VALUE_TOO_LONG", get("/api/v1/keys/long"));
         assertEquals(
                 412,
                 send("PUT", "/kv/long", BodyPublishers.ofByteArray(value), "If-None-Match", "*")
@@ -433,7 +436,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void bodiesMayBeOfUnknownLength() {
+    void requestBodyWithoutContentLengthIsStored() {
         for (int length : new int[] {0, 10, 100_000, 1 << 20, (1 << 20) + 1, 3 << 20}) {
             byte[] value = new byte[length];
             new Random(length).nextBytes(value);
@@ -445,25 +448,25 @@ class HttpFrontEndTest {
 
     @Test
     void pipelinedRequestsAreAnsweredInOrder() throws IOException {
-        String answers = talk("PUT /kv/line HTTP/1.1\r\nHost: localhost\r\nContent-Length: 3\r\n\r\none"
+        String responses = sendRaw("PUT /kv/line HTTP/1.1\r\nHost: localhost\r\nContent-Length: 3\r\n\r\none"
                 + "GET /kv/line HTTP/1.1\r\nHost: localhost\r\n\r\n"
                 + "GET /kv/none HTTP/1.1\r\nHost: localhost\r\n\r\n"
                 + "PUT /kv/line HTTP/1.1\r\nHost: localhost\r\nContent-Length: 3\r\n\r\ntwo"
                 + "GET /kv/line HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
-        assertTrue(answers.matches("(?s).*\r\n\r\none.*KEY_NOT_FOUND.*\r\n\r\ntwo"), answers);
+        assertTrue(responses.matches("(?s).*\r\n\r\none.*KEY_NOT_FOUND.*\r\n\r\ntwo"), responses);
     }
 
     @Test
-    void continueIsSentOnlyForAdmittedRequests() throws IOException {
+    void expect100ContinueIsAnsweredOnlyForValidRequests() throws IOException {
         String put = "PUT /kv/asked%s HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nConnection: close\r\n"
                 + "Content-Length: 3\r\n\r\n%s";
-        assertTrue(talk(put.formatted("", "one")).startsWith("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\n"));
-        String refused = talk(put.formatted("?ttl=x", ""));
+        assertTrue(sendRaw(put.formatted("", "one")).startsWith("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\n"));
+        String refused = sendRaw(put.formatted("?ttl=x", ""));
         assertTrue(refused.startsWith("HTTP/1.1 400 Bad Request\r\n"), refused);
     }
 
     @Test
-    void truncatedValueIsNotStored() throws IOException {
+    void putWithATruncatedBodyIsNotStored() throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.httpPort())) {
             OutputStream out = socket.getOutputStream();
             out.write("PUT /kv/half HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\n12345".getBytes(UTF_8));
@@ -472,18 +475,18 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void foreignWebPagesCannotAccessData() throws IOException {
+    void crossOriginAndDnsRebindingRequestsAreRejected() throws IOException {
         String get = "GET /kv/x HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n";
         for (String host : List.of("localhost", "LOCALHOST:80", "127.0.0.1:1", "127.1.2.3", "[::1]:7379")) {
-            assertTrue(talk(get.formatted(host)).startsWith("HTTP/1.1 404"), host);
+            assertTrue(sendRaw(get.formatted(host)).startsWith("HTTP/1.1 404"), host);
         }
         for (String host :
                 List.of("example.com", "127.0.0.1.example.com", "abc.de", "10.0.0.1", "999.0.0.1", "[::2]", "")) {
-            assertTrue(talk(get.formatted(host)).startsWith("HTTP/1.1 421"), host);
+            assertTrue(sendRaw(get.formatted(host)).startsWith("HTTP/1.1 421"), host);
         }
-        assertRefused(403, "FOREIGN_ORIGIN", put("/kv/x", "x", "Origin", "http://example.com"));
-        assertRefused(403, "FOREIGN_ORIGIN", get("/kv/x", "Origin", "null"));
-        assertRefused(403, "FOREIGN_ORIGIN", get("/kv/x", "Sec-Fetch-Site", "cross-site"));
+        assertRejected(403, "FOREIGN_ORIGIN", put("/kv/x", "x", "Origin", "http://example.com"));
+        assertRejected(403, "FOREIGN_ORIGIN", get("/kv/x", "Origin", "null"));
+        assertRejected(403, "FOREIGN_ORIGIN", get("/kv/x", "Sec-Fetch-Site", "cross-site"));
         assertEquals(
                 404,
                 get("/kv/x", "Origin", "http://localhost:" + server.httpPort()).statusCode());
@@ -492,23 +495,24 @@ class HttpFrontEndTest {
 
     @Test
     void unsupportedRequestsGiveHelpfulErrors() throws IOException {
-        assertRefused(404, "NOT_FOUND", get("/kvx/a"));
+        assertRejected(404, "NOT_FOUND", get("/kvx/a"));
         HttpResponse<byte[]> post = send("POST", "/kv/a", BodyPublishers.ofString("x"));
-        assertRefused(405, "METHOD_NOT_ALLOWED", post);
+        assertRejected(405, "METHOD_NOT_ALLOWED", post);
         assertEquals("GET, HEAD, PUT, DELETE", header(post, "Allow"));
-        assertRefused(400, "INVALID_REQUEST", get("/kv/a", "X-Consistency-Level", "most"));
+        assertRejected(400, "INVALID_REQUEST", get("/kv/a", "X-Consistency-Level", "most"));
         assertEquals(404, get("/kv/a", "X-Consistency-Level", "all").statusCode());
-        assertRefused(400, "INVALID_REQUEST", put("/kv/a", "x", "Content-Range", "bytes 1-1/2"));
+        assertRejected(400, "INVALID_REQUEST", put("/kv/a", "x", "Content-Range", "bytes 1-1/2"));
         assertEquals("0", header(get("/kv/a", "X-Consistency-Level", "one"), "Stave-Lag"));
         assertEquals("0", header(get("/api/v1/keys", "X-Consistency-Level", "one"), "Stave-Lag"));
         assertEquals("", header(get("/kv/a"), "Stave-Lag"));
 
         String end = "Host: localhost\r\nConnection: close\r\n\r\n";
-        assertTrue(talk("PUT /kv/a HTTP/1.1\r\n" + end).startsWith("HTTP/1.1 411"));
-        assertTrue(talk("GET /kv/%zz HTTP/1.1\r\n" + end).startsWith("HTTP/1.1 400"));
-        assertTrue(talk("no request\r\n\r\n").startsWith("HTTP/1.0 400"));
-        assertTrue(talk("GET /" + "x".repeat(300_000) + " HTTP/1.1\r\n" + end).startsWith("HTTP/1.0 414"));
-        assertTrue(talk("GET / HTTP/1.1\r\nx: " + "x".repeat(40_000) + "\r\n" + end)
+        assertTrue(sendRaw("PUT /kv/a HTTP/1.1\r\n" + end).startsWith("HTTP/1.1 411"));
+        assertTrue(sendRaw("GET /kv/%zz HTTP/1.1\r\n" + end).startsWith("HTTP/1.1 400"));
+        assertTrue(sendRaw("no request\r\n\r\n").startsWith("HTTP/1.0 400"));
+        assertTrue(
+                sendRaw("GET /" + "x".repeat(300_000) + " HTTP/1.1\r\n" + end).startsWith("HTTP/1.0 414"));
+        assertTrue(sendRaw("GET / HTTP/1.1\r\nx: " + "x".repeat(40_000) + "\r\n" + end)
                 .startsWith("HTTP/1.1 431"));
     }
 
@@ -525,7 +529,7 @@ class HttpFrontEndTest {
     @Test
     void checkpointIsTakenWhileTheServerRuns() {
         put("/kv/kept", "1");
-        assertRefused(405, "METHOD_NOT_ALLOWED", get("/api/v1/checkpoint"));
+        assertRejected(405, "METHOD_NOT_ALLOWED", get("/api/v1/checkpoint"));
         HttpResponse<byte[]> taken = send("POST", "/api/v1/checkpoint", BodyPublishers.noBody());
         assertEquals(200, taken.statusCode(), text(taken));
         assertTrue(Files.exists(directory.resolve("checkpoint").resolve("MANIFEST")));

@@ -159,17 +159,17 @@ class OpenApiTest {
     }
 
     @Test
-    void everyPathAndMethodIsDocumented() throws IOException {
+    void everyPathAndMethodIsInTheOpenApiSpec() throws IOException {
         Set<String> known = find("case \"(/[^\"]+)\"", Files.readString(SOURCES.resolve("HttpFrontEnd.java")));
         known.addAll(List.of("/kv/{key}", "/api/v1/keys", "/api/v1/keys/{key}", "/api/v1/openapi.json"));
         JsonObject paths = description.getJsonObject("paths");
         assertEquals(known, new TreeSet<>(paths.fieldNames()));
         for (String path : known) {
-            HttpResponse<String> refusal = send("PATCH", path.replace("{key}", "k"), null);
-            assertEquals(405, refusal.statusCode(), path);
+            HttpResponse<String> rejection = send("PATCH", path.replace("{key}", "k"), null);
+            assertEquals(405, rejection.statusCode(), path);
             assertEquals(
                     new TreeSet<>(Arrays.asList(
-                            refusal.headers().firstValue("Allow").orElse("").split(", "))),
+                            rejection.headers().firstValue("Allow").orElse("").split(", "))),
                     paths.getJsonObject(path).fieldNames().stream()
                             .map(method -> method.toUpperCase(Locale.ROOT))
                             .collect(toCollection(TreeSet::new)),
@@ -178,7 +178,7 @@ class OpenApiTest {
     }
 
     @Test
-    void everyParameterIsDocumented() {
+    void everyQueryParameterIsInTheOpenApiSpec() {
         forEachOperation((path, method, operation) -> {
             if (method.equals("head")) {
                 return; // its response has no error body, and it is served like GET
@@ -188,10 +188,10 @@ class OpenApiTest {
                 assertEquals(Set.of("exclude"), parameters(operation, "query"));
                 return;
             }
-            String refusal = send(method.toUpperCase(Locale.ROOT), path.replace("{key}", "k") + "?tll=1", "x")
+            String rejection = send(method.toUpperCase(Locale.ROOT), path.replace("{key}", "k") + "?tll=1", "x")
                     .body();
             Matcher known = Pattern.compile("unknown parameter 'tll'; allowed: ([a-z0-9, ]+)\"")
-                    .matcher(refusal);
+                    .matcher(rejection);
             assertEquals(
                     known.find() ? new TreeSet<>(Arrays.asList(known.group(1).split(", "))) : Set.of(),
                     parameters(operation, "query"),
@@ -200,7 +200,7 @@ class OpenApiTest {
     }
 
     @Test
-    void everyRequestHeaderIsDocumented() throws IOException {
+    void everyRequestHeaderIsInTheOpenApiSpec() throws IOException {
         String sources = sources();
         Set<String> read = new TreeSet<>();
         for (String name : find("\\bheader\\(([A-Za-z_.]+)\\)", sources)) {
@@ -219,7 +219,7 @@ class OpenApiTest {
     }
 
     @Test
-    void everyErrorIsDocumented() throws IOException {
+    void everyErrorCodeIsInTheOpenApiSpec() throws IOException {
         Set<String> known = new TreeSet<>(Set.of("503 NOT_READY"));
         Matcher made = Pattern.compile("new HttpException\\(\\s*(\\d+),\\s*\"([A-Z_]+)\"")
                 .matcher(sources());
@@ -228,8 +228,8 @@ class OpenApiTest {
         }
         for (Reason reason : Reason.values()) {
             if (reason != Reason.MOVED) { // internal to the cluster
-                HttpException refusal = HttpException.of(new ServiceException(reason, ""));
-                known.add(refusal.status() + " " + refusal.code());
+                HttpException rejection = HttpException.of(new ServiceException(reason, ""));
+                known.add(rejection.status() + " " + rejection.code());
             }
         }
         Set<String> described = new TreeSet<>();
@@ -248,7 +248,7 @@ class OpenApiTest {
 
     /** Exercises each operation until all its documented responses have been seen. */
     @Test
-    void responsesMatchTheSchema() {
+    void responsesMatchTheOpenApiSchema() {
         Vertx vertx = Vertx.vertx();
         try {
             // The validator does not support wildcard media types.
@@ -257,44 +257,44 @@ class OpenApiTest {
                     .toCompletionStage()
                     .toCompletableFuture()
                     .join();
-            Answers answers = new Answers(ResponseValidator.create(vertx, contract));
+            ObservedResponses observed = new ObservedResponses(ResponseValidator.create(vertx, contract));
             for (String path : List.of("/kv/", "/api/v1/keys/")) {
                 String name = path.equals("/kv/") ? "Value" : "Entry";
-                answers.of("put" + name, "PUT", path + "a?ttl=1h", "text", "Content-Type", "text/plain");
-                answers.of("put" + name, "PUT", path + "a?ttl=1h", "text", "If-None-Match", "*");
+                observed.of("put" + name, "PUT", path + "a?ttl=1h", "text", "Content-Type", "text/plain");
+                observed.of("put" + name, "PUT", path + "a?ttl=1h", "text", "If-None-Match", "*");
                 for (String method : List.of("GET", "HEAD")) {
                     String id = method.toLowerCase(Locale.ROOT) + name;
                     String[] one = {"X-Consistency-Level", "one", "Accept", "application/octet-stream"};
-                    answers.of(id, method, path + "a", null, one);
-                    answers.of(id, method, path + "a", null);
-                    answers.of(id, method, path + "a", null, "If-None-Match", "*", "X-Consistency-Level", "one");
-                    answers.of(id, method, path + "a", null, "If-Match", "\"0\"");
-                    answers.of(id, method, path + "none", null, "X-Consistency-Level", "one");
+                    observed.of(id, method, path + "a", null, one);
+                    observed.of(id, method, path + "a", null);
+                    observed.of(id, method, path + "a", null, "If-None-Match", "*", "X-Consistency-Level", "one");
+                    observed.of(id, method, path + "a", null, "If-Match", "\"0\"");
+                    observed.of(id, method, path + "none", null, "X-Consistency-Level", "one");
                     if (method.equals("GET")) {
                         one = Arrays.copyOf(one, 6);
                         one[4] = "Range";
                         one[5] = "bytes=0-1";
-                        answers.of(id, method, path + "a", null, one);
+                        observed.of(id, method, path + "a", null, one);
                         one[5] = "bytes=9-";
-                        answers.of(id, method, path + "a", null, one);
+                        observed.of(id, method, path + "a", null, one);
                     }
                     if (name.equals("Entry")) {
                         send("PUT", "/kv/long", "x".repeat((1 << 20) + 1));
-                        answers.of(id, method, path + "long", null);
+                        observed.of(id, method, path + "long", null);
                     }
                 }
-                answers.of("delete" + name, "DELETE", path + "a", null, "If-Match", "\"0\"");
-                answers.of("delete" + name, "DELETE", path + "a", null);
-                answers.of("delete" + name, "DELETE", path + "a", null);
+                observed.of("delete" + name, "DELETE", path + "a", null, "If-Match", "\"0\"");
+                observed.of("delete" + name, "DELETE", path + "a", null);
+                observed.of("delete" + name, "DELETE", path + "a", null);
             }
             String batch = "[{\"op\":\"put\",\"key\":\"b\",\"value\":\"\"},{\"op\":\"delete\",\"key\":\"c\"},"
                     + "{\"op\":\"check\",\"key\":\"d\",\"if\":\"absent\"}]";
-            answers.of("batch", "POST", "/api/v1/batch", batch);
-            answers.of("batch", "POST", "/api/v1/batch", batch.replace("absent", "present"));
-            answers.of("checkpoint", "POST", "/api/v1/checkpoint", null);
+            observed.of("batch", "POST", "/api/v1/batch", batch);
+            observed.of("batch", "POST", "/api/v1/batch", batch.replace("absent", "present"));
+            observed.of("checkpoint", "POST", "/api/v1/checkpoint", null);
             forEachOperation((path, method, operation) -> {
                 if (!path.contains("{") && !method.equals("post")) {
-                    answers.of(
+                    observed.of(
                             operation.getString("operationId"),
                             method.toUpperCase(Locale.ROOT),
                             path,
@@ -303,33 +303,36 @@ class OpenApiTest {
                             "one");
                 }
             });
-            answers.check();
+            observed.check();
         } finally {
             vertx.close().toCompletionStage().toCompletableFuture().join();
         }
     }
 
     /** The responses and headers seen for each operation. */
-    private static final class Answers {
+    private static final class ObservedResponses {
         private final ResponseValidator validator;
         private final Map<String, Set<String>> seen = new TreeMap<>();
 
-        Answers(ResponseValidator validator) {
+        ObservedResponses(ResponseValidator validator) {
             this.validator = validator;
         }
 
         void of(String operation, String method, String path, String body, String... headers) {
-            HttpResponse<String> answer = send(method, path, body, headers);
-            Set<String> names = seen.computeIfAbsent(operation + " " + answer.statusCode(), first -> new TreeSet<>());
-            answer.headers().map().keySet().forEach(name -> names.add(name.toLowerCase(Locale.ROOT)));
-            String type = answer.headers().firstValue("Content-Type").orElse("");
-            if (type.startsWith("application/json") && !answer.body().isEmpty()) {
+            HttpResponse<String> response = send(method, path, body, headers);
+            Set<String> names = seen.computeIfAbsent(operation + " " + response.statusCode(), first -> new TreeSet<>());
+            response.headers().map().keySet().forEach(name -> names.add(name.toLowerCase(Locale.ROOT)));
+            String type = response.headers().firstValue("Content-Type").orElse("");
+            if (type.startsWith("application/json") && !response.body().isEmpty()) {
                 Map<String, String> given = new HashMap<>();
-                answer.headers().map().forEach((name, values) -> given.put(name, values.get(0)));
+                response.headers().map().forEach((name, values) -> given.put(name, values.get(0)));
                 Object unused = validator
                         .validate(
                                 ValidatableResponse.create(
-                                        answer.statusCode(), given, Buffer.buffer(answer.body()), "application/json"),
+                                        response.statusCode(),
+                                        given,
+                                        Buffer.buffer(response.body()),
+                                        "application/json"),
                                 operation)
                         .toCompletionStage()
                         .toCompletableFuture()

@@ -19,16 +19,16 @@ class HotKeysTest {
     private final HotKeys keys = new HotKeys();
     private final HotKeys.Sampler listener = keys.listener();
 
-    private void ask(String key) {
+    private void request(String key) {
         listener.onRequest(Namespace.DEFAULT, NamespacedKey.of(Namespace.DEFAULT, key.getBytes(UTF_8)));
     }
 
     @Test
-    void hottestKeyIsFoundAmongManyOthers() {
+    void hotKeyIsDetectedAmongManyColdKeys() {
         Random random = new Random(7);
         int requests = 200_000;
         for (int i = 0; i < requests; i++) {
-            ask(random.nextInt(4) == 0 ? "hot" : "key " + random.nextInt(100_000));
+            request(random.nextInt(4) == 0 ? "hot" : "key " + random.nextInt(100_000));
         }
         List<HotKey> hottest = keys.hottest(SECONDS, 5);
         assertEquals(1, hottest.size(), hottest.toString());
@@ -38,10 +38,10 @@ class HotKeysTest {
     }
 
     @Test
-    void lowRequestRatesAreCountedExactly() {
-        ask("a");
-        ask("b");
-        ask("b");
+    void hotKeyRatesAreExactAtLowTraffic() {
+        request("a");
+        request("b");
+        request("b");
         assertEquals(
                 List.of(0.2, 0.1),
                 keys.hottest(SECONDS, 5).stream().map(HotKey::perSecond).toList());

@@ -29,10 +29,10 @@ class RecentRequestsTest {
         return text.toString();
     }
 
-    private static double figure(String json, String name) {
-        Matcher figure = Pattern.compile('"' + name + "\":([0-9.E]+)").matcher(json);
-        assertTrue(figure.find(), json);
-        return Double.parseDouble(figure.group(1));
+    private static double metric(String json, String name) {
+        Matcher matcher = Pattern.compile('"' + name + "\":([0-9.E]+)").matcher(json);
+        assertTrue(matcher.find(), json);
+        return Double.parseDouble(matcher.group(1));
     }
 
     private static long ago(long millis) {
@@ -40,7 +40,7 @@ class RecentRequestsTest {
     }
 
     @Test
-    void latenciesCoverOnlyTheLastSeconds() throws IOException {
+    void latencyPercentilesCoverOnlyRecentRequests() throws IOException {
         RequestMetrics.Kind get = requests.kind("redis", "get");
         get.ended(ago(9_000), 1_000, true, () -> "long ago");
         requests.recent().tick();
@@ -50,11 +50,11 @@ class RecentRequestsTest {
         requests.recent().tick();
 
         String json = json(true);
-        double median = figure(json, "median_ms");
+        double median = metric(json, "median_ms");
         assertTrue(median > 300 && median <= 1_000, json);
-        double high = figure(json, "p99_ms");
+        double high = metric(json, "p99_ms");
         assertTrue(high > 3_000 && high <= 10_000, json);
-        assertEquals(0.1, figure(json, "failed_per_second") / figure(json, "per_second"), 0.01, json);
+        assertEquals(0.1, metric(json, "failed_per_second") / metric(json, "per_second"), 0.01, json);
         assertFalse(json.contains("other"), json);
     }
 

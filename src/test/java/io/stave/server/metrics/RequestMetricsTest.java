@@ -20,7 +20,7 @@ class RequestMetricsTest {
 
     /** Otherwise a first-time user would see a warning for every command. */
     @Test
-    void slowRequestsAreLoggedExceptTheFirst() {
+    void slowRequestsAreLoggedExceptTheFirstOfEachKind() {
         List<String> logged = new ArrayList<>();
         Handler handler = new Handler() {
             @Override
@@ -71,10 +71,10 @@ class RequestMetricsTest {
         long now = System.nanoTime();
         requests.kind("redis", "get").ended(now - TimeUnit.SECONDS.toNanos(5), 3, true, () -> "");
         requests.kind("redis", "get").ended(now - TimeUnit.SECONDS.toNanos(60), true, () -> "");
-        String figures = registry.scrape();
+        String metrics = registry.scrape();
         String get = "{command=\"get\",outcome=\"ok\",protocol=\"redis\"";
-        assertTrue(figures.contains("stave_server_requests_seconds_bucket" + get + ",le=\"1.0\"} 0\n"), figures);
-        assertTrue(figures.contains("stave_server_requests_seconds_bucket" + get + ",le=\"10.0\"} 3\n"), figures);
-        assertTrue(figures.contains("stave_server_requests_seconds_count" + get + "} 4\n"), figures);
+        assertTrue(metrics.contains("stave_server_requests_seconds_bucket" + get + ",le=\"1.0\"} 0\n"), metrics);
+        assertTrue(metrics.contains("stave_server_requests_seconds_bucket" + get + ",le=\"10.0\"} 3\n"), metrics);
+        assertTrue(metrics.contains("stave_server_requests_seconds_count" + get + "} 4\n"), metrics);
     }
 }

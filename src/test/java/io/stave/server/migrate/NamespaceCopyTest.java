@@ -111,8 +111,8 @@ class NamespaceCopyTest {
         return copy(port, new Tuning(limit, 0));
     }
 
-    private NamespaceCopy copy(int port, Tuning manner) throws IOException {
-        NamespaceCopy copy = new NamespaceCopy(at(port), new SourceCheck(at(port)), store, Namespace.DEFAULT, manner);
+    private NamespaceCopy copy(int port, Tuning tuning) throws IOException {
+        NamespaceCopy copy = new NamespaceCopy(at(port), new SourceCheck(at(port)), store, Namespace.DEFAULT, tuning);
         copy.resume();
         return copy;
     }
@@ -146,18 +146,18 @@ class NamespaceCopyTest {
         return bytes;
     }
 
-    private static List<Object> answer(Server from, String key) throws IOException, InterruptedException {
-        HttpResponse<byte[]> answer = send(from, "GET", "/kv/" + key, new byte[0], "Accept-Encoding", "gzip");
+    private static List<Object> fetch(Server from, String key) throws IOException, InterruptedException {
+        HttpResponse<byte[]> response = send(from, "GET", "/kv/" + key, new byte[0], "Accept-Encoding", "gzip");
         return List.of(
-                answer.statusCode(),
-                Arrays.hashCode(answer.body()),
-                answer.headers().firstValue("Content-Type"),
-                answer.headers().firstValue("Content-Encoding"),
-                answer.headers().firstValue("Stave-Expires"));
+                response.statusCode(),
+                Arrays.hashCode(response.body()),
+                response.headers().firstValue("Content-Type"),
+                response.headers().firstValue("Content-Encoding"),
+                response.headers().firstValue("Stave-Expires"));
     }
 
     @Test
-    void copyServesTheSameDataAsTheSource() throws Exception {
+    void copiedNamespaceServesTheSameDataAsTheSource() throws Exception {
         List<String> keys = List.of("text", "%00%ff", "short?ttl=1h", "long?ttl=2h", "m1", "m2", "m3", "hash", "odd");
         for (boolean follows : new boolean[] {false, true}) { // first from a listing, then from the change feed
             byte[] some = {(byte) (follows ? 1 : 0)};
@@ -180,7 +180,7 @@ class NamespaceCopyTest {
             try (Server second = TestServer.in(directory.resolve("copy")).start()) {
                 for (String key : keys) {
                     String path = key.split("\\?")[0];
-                    assertEquals(answer(server, path), answer(second, path), path);
+                    assertEquals(fetch(server, path), fetch(second, path), path);
                 }
             }
             open();
@@ -188,7 +188,7 @@ class NamespaceCopyTest {
     }
 
     @Test
-    void copyNeverContainsAPartialBatch() throws Exception {
+    void namespaceCopyNeverExposesAPartialBatch() throws Exception {
         put("end", "");
         NamespaceCopy copy = copy(server.httpPort(), 2);
         complete(copy);
@@ -211,7 +211,7 @@ class NamespaceCopyTest {
 
     /** A listing includes unsynced writes, so the change feed must not lag behind it. */
     @Test
-    void copyIncludesUnsyncedWrites() throws Exception {
+    void namespaceCopyIncludesWritesThatAreNotYetFsynced() throws Exception {
         put("a", "1");
         NamespaceCopy copy = copy(server.httpPort(), 10);
         complete(copy);
@@ -223,7 +223,7 @@ class NamespaceCopyTest {
     }
 
     @Test
-    void copyResumesAfterARestart() throws Exception {
+    void namespaceCopyResumesAfterARestart() throws Exception {
         for (int i = 0; i < 5; i++) {
             put("key" + i, "1");
         }
@@ -242,7 +242,7 @@ class NamespaceCopyTest {
         assertEquals(5, all().size());
     }
 
-    private void assertRefused(NamespaceCopy copy, String cause) {
+    private void assertRejected(NamespaceCopy copy, String cause) {
         Map<String, String> before = all();
         String message =
                 assertThrows(CommandException.class, () -> complete(copy)).getMessage();
@@ -258,19 +258,19 @@ class NamespaceCopyTest {
     }
 
     @Test
-    void anotherServerIsCopiedOnlyOnRequest() throws Exception {
+    void switchingToAnotherSourceServerRequiresTheRecopyFlag() throws Exception {
         for (String key : List.of("a", "b", "d", "e", "g")) {
             put(key, "1");
         }
         try (Server other = TestServer.in(directory.resolve("other")).start()) {
             copy(server.httpPort(), 2).step(0);
-            assertRefused(copy(other.httpPort(), 2), "not the server"); // in the middle of a listing
+            assertRejected(copy(other.httpPort(), 2), "not the server"); // in the middle of a listing
             complete(copy(server.httpPort(), 2));
-            assertRefused(copy(other.httpPort(), 2), "not the server");
+            assertRejected(copy(other.httpPort(), 2), "not the server");
             for (String key : List.of("b", "c", "e", "f")) {
                 put(other, key, new byte[] {'2'});
             }
-            assertRefused(copy(other.httpPort(), 2), "not the server");
+            assertRejected(copy(other.httpPort(), 2), "not the server");
             complete(recopy(other.httpPort()));
             complete(copy(other.httpPort(), 2));
             assertEquals(Map.of("b", "2", "c", "2", "e", "2", "f", "2"), all());
@@ -278,20 +278,20 @@ class NamespaceCopyTest {
     }
 
     @Test
-    void newNamespaceOfAnotherServerIsNotCopied() throws Exception {
+    void newNamespaceIsNotCopiedFromADifferentSourceServer() throws Exception {
         try (Server other = TestServer.in(directory.resolve("other")).start()) {
             put(other, "a", new byte[] {'2'});
             SourceServer source = at(other.httpPort());
             SourceCheck check = new SourceCheck(source);
             check.remember(at(server.httpPort()).currentCursor(Namespace.of("second")));
-            assertRefused(
+            assertRejected(
                     new NamespaceCopy(source, check, store, Namespace.DEFAULT, NamespaceCopy.DEFAULT_TUNING),
                     "not the server");
         }
     }
 
     @Test
-    void rolledBackSourceIsRejectedEvenAfterCatchingUp() throws Exception {
+    void sourceRestoredFromAnOldCopyIsRejectedEvenAfterNewWrites() throws Exception {
         put("base", "1");
         server.close();
         Path source = directory.resolve("source");
@@ -308,7 +308,7 @@ class NamespaceCopyTest {
         for (int i = 0; i < 5; i++) {
             put("later", "1");
         }
-        assertRefused(copy(server.httpPort(), 10), "another history");
+        assertRejected(copy(server.httpPort(), 10), "another history");
         complete(recopy(server.httpPort()));
         assertEquals(Map.of("base", "1", "later", "1"), all());
     }
@@ -320,7 +320,7 @@ class NamespaceCopyTest {
     }
 
     @Test
-    void release03CursorResumesButPreRecoveryCursorRecopies() throws Exception {
+    void oldFormatCursorResumesUnlessTheSourceHistoryChanged() throws Exception {
         put("a", "1");
         complete(copy(server.httpPort(), 10));
         FeedPosition reached = FeedPosition.parse(at(server.httpPort()).currentCursor(Namespace.DEFAULT));
@@ -332,16 +332,16 @@ class NamespaceCopyTest {
 
         assertEquals(200, send(server, "DELETE", "/kv/a", new byte[0]).statusCode());
         storeCursor(FeedPosition.of(reached.id(), Long.MAX_VALUE / 2).encode());
-        assertRefused(copy(server.httpPort(), 10), "another history");
+        assertRejected(copy(server.httpPort(), 10), "another history");
         storeCursor(FeedPosition.of(reached.id() + 1, 1).encode()); // the nodes abandoned by a recovery
-        assertRefused(copy(server.httpPort(), 10), "not the server");
+        assertRejected(copy(server.httpPort(), 10), "not the server");
         storeCursor(FeedPosition.of(reached.id() - 1, 1).encode());
         complete(copy(server.httpPort(), 10));
         assertEquals(Map.of("b", "1"), all());
     }
 
     @Test
-    void expiredCursorTriggersARecopy() throws Exception {
+    void expiredChangeFeedCursorTriggersAFullRecopy() throws Exception {
         put("a", "1");
         complete(copy(server.httpPort(), 10));
         String current = at(server.httpPort()).currentCursor(Namespace.DEFAULT);
@@ -359,13 +359,13 @@ class NamespaceCopyTest {
     }
 
     @Test
-    void responseOfALaggingNodeIsCopiedButNotComplete() throws Exception {
-        Queue<CannedResponse> answers = new ConcurrentLinkedQueue<>(List.of(
+    void copyIsNotCompleteWhileTheSourceNodeReportsLag() throws Exception {
+        Queue<CannedResponse> responses = new ConcurrentLinkedQueue<>(List.of(
                 new CannedResponse(
                         "changes", "{'changes':[{'key':'a','version':5,'value':'MQ=='}],'cursor':'c1','lag_millis':9}"),
                 new CannedResponse("after=c1", "{'changes':[],'cursor':'c2','lag_millis':0}")));
         storeCursor(cursors("c0"));
-        try (ServerSocket script = script(answers, new ArrayList<>())) {
+        try (ServerSocket script = script(responses, new ArrayList<>())) {
             NamespaceCopy copy = copy(script.getLocalPort(), 10);
             copy.step(0);
             assertEquals(Map.of("a", "1"), all());
@@ -396,23 +396,23 @@ class NamespaceCopyTest {
     }
 
     /** A fake server that sends one response per connection and then closes it. */
-    private static ServerSocket script(Queue<CannedResponse> answers, List<String> ranges) throws IOException {
+    private static ServerSocket script(Queue<CannedResponse> responses, List<String> ranges) throws IOException {
         ServerSocket script = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
         Thread thread = new Thread(() -> {
-            while (!answers.isEmpty()) {
+            while (!responses.isEmpty()) {
                 try (Socket client = script.accept();
                         BufferedReader in = new BufferedReader(new InputStreamReader(client.getInputStream(), UTF_8))) {
-                    CannedResponse said = answers.remove();
-                    int status = in.readLine().contains(said.path) ? said.status : 400;
+                    CannedResponse canned = responses.remove();
+                    int status = in.readLine().contains(canned.path) ? canned.status : 400;
                     for (String line = in.readLine(); !line.isEmpty(); line = in.readLine()) {
                         if (line.startsWith("Range: ")) {
                             ranges.add(line);
                         }
                     }
                     String head =
-                            "HTTP/1.1 " + status + " so\r\nConnection: close\r\nContent-Length: " + said.body.length;
+                            "HTTP/1.1 " + status + " so\r\nConnection: close\r\nContent-Length: " + canned.body.length;
                     client.getOutputStream().write((head + "\r\n\r\n").getBytes(UTF_8));
-                    client.getOutputStream().write(said.body, 0, said.sent);
+                    client.getOutputStream().write(canned.body, 0, canned.sent);
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }
@@ -425,9 +425,9 @@ class NamespaceCopyTest {
 
     /** A cluster may return a value that is newer than the change, and that value may be part of a batch. */
     @Test
-    void waitsForTheBatchOfANewerValue() throws Exception {
+    void copyHoldsBackAValueUntilItsWholeBatchHasArrived() throws Exception {
         String b = "{'key':'b','version':5,'deleted':false,'value':'MQ==','encoding':'base64'}";
-        Queue<CannedResponse> answers = new ConcurrentLinkedQueue<>(List.of(
+        Queue<CannedResponse> responses = new ConcurrentLinkedQueue<>(List.of(
                 new CannedResponse(
                         "changes",
                         "{'changes':[{'key':'a','version':4,'value_version':6,'deleted':false,"
@@ -442,7 +442,7 @@ class NamespaceCopyTest {
                         "{'changes':[{'key':'a','version':7,'deleted':false,'expires':"
                                 + "'2020-01-01T00:00:00Z'}],'cursor':'c4','more':false}")));
         complete(copy(server.httpPort(), 10));
-        try (ServerSocket script = script(answers, new ArrayList<>())) {
+        try (ServerSocket script = script(responses, new ArrayList<>())) {
             NamespaceCopy copy = copy(script.getLocalPort(), new Tuning(10, 60_000));
             for (int i = 0; i < 2; i++) {
                 copy.step(0);
@@ -458,15 +458,15 @@ class NamespaceCopyTest {
     }
 
     @Test
-    void chunkedValueResumesAfterALostConnection() throws Exception {
+    void largeValueDownloadResumesAfterALostConnection() throws Exception {
         byte[] value = random(2_500_000);
         byte[] rest = Arrays.copyOfRange(value, 1_500_000, value.length);
-        Queue<CannedResponse> answers = new ConcurrentLinkedQueue<>(List.of(
+        Queue<CannedResponse> responses = new ConcurrentLinkedQueue<>(List.of(
                 new CannedResponse("/keys", "{'keys':[{'key':'a','version':4,'length':2500000}],'changes':'c0'}"),
                 new CannedResponse("/kv/", 206, value, 1_500_000),
                 new CannedResponse("/kv/", 206, rest, rest.length)));
         List<String> ranges = new ArrayList<>();
-        try (ServerSocket script = script(answers, ranges)) {
+        try (ServerSocket script = script(responses, ranges)) {
             copy(script.getLocalPort(), 10).step(0);
         }
         assertEquals(List.of("Range: bytes=0-", "Range: bytes=1500000-"), ranges);

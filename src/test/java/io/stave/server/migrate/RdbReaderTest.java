@@ -80,7 +80,7 @@ class RdbReaderTest {
     }
 
     @Test
-    void allTypesAndEncodingsAreParsedUpToTheChecksum() throws IOException {
+    void allRdbTypesAreParsedAndTheChecksumIsVerified() throws IOException {
         byte[] dump = DumpWriter.everything();
         Found found = read(dump, dump.length);
         assertEquals(
@@ -104,7 +104,7 @@ class RdbReaderTest {
 
     /** The layouts follow the sources of Redis 8 and Valkey 9. */
     @Test
-    void typesOfNewerRedisVersionsAreSkipped() throws IOException {
+    void rdbTypesOfNewerRedisVersionsAreSkipped() throws IOException {
         Object[] stream = join(0, zeros(8), 1, "group", zeros(3), 0, 1, "consumer", zeros(16), 0);
         Object[] messages = join(1, 2, 1, "producer", 1, "message", 0, 0, 0, 0);
         Found redis = read(
@@ -176,7 +176,7 @@ class RdbReaderTest {
     }
 
     @Test
-    void oversizedHashIsNotBuffered() throws IOException {
+    void oversizedHashInAnRdbFileIsSkippedWithoutBuffering() throws IOException {
         Object[] field = {"x", "v".repeat(1 << 20)};
         Found found = read(dump("REDIS0009", 4, "long", 3, field, field, field, 4, "short", 1, "a", "1"), 0);
         assertEquals("{hash=1, of type hash with more than 1 MiB=1}", found.kinds.toString());
@@ -206,7 +206,7 @@ class RdbReaderTest {
 
     /** Every entry type, as described in the Redis sources. */
     @Test
-    void packedStringsAndNumbers() {
+    void ziplistListpackAndZipmapEntriesAreDecoded() {
         Object[] entries = {
             join(0, 0x41, 0x2c, "x".repeat(300)),
             join(0xfe, zeros(4), 0x80, 0, 0, 0x40, 0, "x".repeat(16_384)),
@@ -234,14 +234,14 @@ class RdbReaderTest {
     }
 
     @Test
-    void unknownTypeIsReportedWithItsOffset() {
+    void unknownRdbTypeIsReportedWithItsOffset() {
         RdbException failure =
                 assertThrows(RdbException.class, () -> read(dump("REDIS0016", 0, "a", "b", 99, "key", "value"), 0));
         assertTrue(failure.getMessage().contains("type 99 before byte 19"), failure.getMessage());
     }
 
     @Test
-    void oversizedKeyIsSkipped() throws IOException {
+    void oversizedKeyInAnRdbFileIsSkipped() throws IOException {
         int length = ImportSink.MAX_KEY_LENGTH + 1;
         byte[] dump = dump(
                 "REDIS0006",
@@ -251,7 +251,7 @@ class RdbReaderTest {
     }
 
     @Test
-    void aofDataOutsideTheRdbIsDetected() throws IOException {
+    void aofCommandsAfterTheRdbPreambleAreDetected() throws IOException {
         assertTrue(readBefore("", 250, "aof-base", 0xc0, 1).isAofBase());
         assertFalse(readBefore("", 250, "aof-base", 0xc0, 0).isAofBase());
         String select = "*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n";
@@ -263,12 +263,12 @@ class RdbReaderTest {
 
     /** {@code redis-cli --rdb -} passes through the EOF marker that Redis sends to replicas. */
     @Test
-    void redisCliEofMarkerIsNotACommand() throws IOException {
+    void redisCliEofMarkerIsNotCountedAsAnAofCommand() throws IOException {
         assertEquals(0, readBefore("8b5a5868e0603d8358c3cfd62f5029ed18bb16ba").commands());
     }
 
     @Test
-    void concatenatedSecondDumpIsRejected() {
+    void twoConcatenatedRdbFilesAreRejected() {
         assertThrows(RdbException.class, () -> readBefore("REDIS0009"));
     }
 
@@ -282,7 +282,7 @@ class RdbReaderTest {
     }
 
     @Test
-    void truncationIsDetectedAtAnyOffset() throws IOException {
+    void truncatedRdbFileIsRejectedAtAnyOffset() throws IOException {
         byte[] whole = DumpWriter.everything();
         for (int length = 0; length < whole.length; length += length > 400 && length < whole.length - 1_000 ? 99 : 1) {
             byte[] cut = Arrays.copyOf(whole, length);
@@ -293,7 +293,7 @@ class RdbReaderTest {
 
     /** Any input is parsed or rejected: no other exception, endless loop or huge allocation. */
     @Test
-    void corruptionIsReported() throws IOException {
+    void corruptRdbFileIsParsedOrRejectedWithAnRdbError() throws IOException {
         Random random = new Random(7);
         byte[] whole = DumpWriter.everything();
         for (int i = 0; i < 5_000; i++) {

@@ -55,8 +55,8 @@ class RedisImportTest {
     private record Run(int code, String out) {}
 
     private static Run run(String... arguments) throws IOException {
-        ByteArrayOutputStream said = new ByteArrayOutputStream();
-        PrintStream out = new PrintStream(said, true, StandardCharsets.UTF_8);
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        PrintStream out = new PrintStream(output, true, StandardCharsets.UTF_8);
         RedisImportCommand command = new RedisImportCommand(new Terminal(out, out, Style.PLAIN, Style.PLAIN, false));
         new CommandLine(command).parseArgs(arguments);
         int code;
@@ -66,7 +66,7 @@ class RedisImportTest {
             out.println(e.getMessage());
             code = e.exitCode();
         }
-        return new Run(code, said.toString(StandardCharsets.UTF_8));
+        return new Run(code, output.toString(StandardCharsets.UTF_8));
     }
 
     private Server start(String name, @Nullable Path certificate, @Nullable Path key) {
@@ -168,7 +168,7 @@ class RedisImportTest {
     }
 
     @Test
-    void databaseIsImportedIntoItsNamespace() throws IOException {
+    void redisDatabaseIsImportedIntoTheMatchingNamespace() throws IOException {
         try (Server old = start("old");
                 Server server = start("new");
                 Jedis from = client(old);
@@ -195,8 +195,8 @@ class RedisImportTest {
             String host = "127.0.0.1:" + server.httpPort();
             Run unknown = run(redis(old), "--to=https://:" + token + "@" + host);
             assertTrue(unknown.code == 1 && unknown.out.contains("--ca"), unknown.out);
-            Run stranger = run(redis(old), "--to=https://" + host, "--ca=" + certificate);
-            assertTrue(stranger.code == 1 && stranger.out.contains("STAVE_TOKEN"), stranger.out);
+            Run anonymous = run(redis(old), "--to=https://" + host, "--ca=" + certificate);
+            assertTrue(anonymous.code == 1 && anonymous.out.contains("STAVE_TOKEN"), anonymous.out);
             Run known = run(redis(old), "--to=https://:" + token + "@" + host, "--ca=" + certificate);
             assertEquals(0, known.code, known.out);
             Run plain = run("redis://127.0.0.1:" + server.redisPort(), to(old));
@@ -278,9 +278,9 @@ class RedisImportTest {
                 assertEquals("value", to.hget("hash", "field"));
                 assertEquals(1_000, to.ttl("expiring"), 100);
             }
-            Run stranger = run("redis://127.0.0.1:" + port, to(server));
-            assertTrue(stranger.code == 1 && stranger.out.contains("NOAUTH"), stranger.out);
-            assertTrue(stranger.out.contains("REDISCLI_AUTH"), stranger.out);
+            Run anonymous = run("redis://127.0.0.1:" + port, to(server));
+            assertTrue(anonymous.code == 1 && anonymous.out.contains("NOAUTH"), anonymous.out);
+            assertTrue(anonymous.out.contains("REDISCLI_AUTH"), anonymous.out);
             Run wrong = run("redis://:wrong@127.0.0.1:" + port, to(server));
             assertTrue(wrong.code == 1 && wrong.out.contains("WRONGPASS"), wrong.out);
         } finally {
@@ -290,7 +290,7 @@ class RedisImportTest {
 
     /** Covers a user who may only read keys, and one whose dump is followed by further writes. */
     @Test
-    void aclUserWithFiveReadCommandsSuffices() throws Exception {
+    void importWorksWithAMinimalReadOnlyRedisAclUser() throws Exception {
         Path program = Path.of("/usr/bin/redis-server");
         assumeTrue(Files.isExecutable(program), "skipped: there is no " + program + " on this machine");
         Redis redis = startRedis(program);
@@ -317,7 +317,7 @@ class RedisImportTest {
     }
 
     @Test
-    void partialSourceIsNotTreatedAsComplete() throws IOException {
+    void importOfAnAofWithTrailingCommandsIsReportedAsIncomplete() throws IOException {
         byte[] dump = new DumpWriter("REDIS0009").add(0, "early", "1").endWithChecksum();
         Path file = Files.write(directory.resolve("appendonly.aof"), dump);
         try (Server server = start("new")) {
@@ -335,12 +335,12 @@ class RedisImportTest {
     }
 
     /** Acts as a Redis Cluster node that redirects most keys to another node. */
-    private static void answerAsPart(ServerSocket server) {
+    private static void serveAsClusterNode(ServerSocket server) {
         try (Socket client = server.accept();
                 BufferedReader words = new BufferedReader(
                         new InputStreamReader(client.getInputStream(), StandardCharsets.ISO_8859_1))) {
             for (String word = words.readLine(); word != null; word = words.readLine()) {
-                String answer =
+                String reply =
                         switch (word) {
                             case "SCAN" -> "*2\r\n$1\r\n0\r\n*0\r\n";
                             case "INFO" -> "$18\r\nredis_mode:cluster\r\n";
@@ -348,7 +348,7 @@ class RedisImportTest {
                             case "STRLEN" -> "-MOVED 1 another\r\n";
                             default -> "";
                         };
-                client.getOutputStream().write(answer.getBytes(StandardCharsets.ISO_8859_1));
+                client.getOutputStream().write(reply.getBytes(StandardCharsets.ISO_8859_1));
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -356,19 +356,19 @@ class RedisImportTest {
     }
 
     @Test
-    void keysFromOtherRedisClusterNodesAreNotDeleted() throws IOException {
+    void importWithDeleteIsRejectedForARedisClusterNode() throws IOException {
         try (Server server = start("new");
                 ServerSocket part = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            CompletableFuture<Void> answers = CompletableFuture.runAsync(() -> answerAsPart(part));
+            CompletableFuture<Void> responses = CompletableFuture.runAsync(() -> serveAsClusterNode(part));
             Run run = run("--delete", "redis://127.0.0.1:" + part.getLocalPort(), to(server));
             assertTrue(run.code == 2 && run.out.contains("the cluster's other nodes"), run.out);
-            answers.join();
+            responses.join();
         }
     }
 
     /** The server applies a batch's writes one by one and may reject one midway. */
     @Test
-    void rejectedImportDoesNotClaimNothingWasImported() throws IOException {
+    void importThatFailsMidwayReportsThatKeysMayHaveBeenImported() throws IOException {
         DumpWriter dump = new DumpWriter("REDIS0009");
         for (int i = 0; i < 100; i++) {
             dump.add(0, "key-" + i, "v".repeat(100));
@@ -408,7 +408,7 @@ class RedisImportTest {
     }
 
     @Test
-    void invalidRedisFileGivesASpecificError() throws IOException {
+    void missingFileDirectoryOrAofGivesASpecificImportError() throws IOException {
         Path dump = Files.writeString(directory.resolve("dump.rdb"), "REDIS0011");
         Path log = Files.writeString(directory.resolve("log"), "*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n");
         Path typo = directory.resolve("dmup.rdb");
@@ -459,7 +459,7 @@ class RedisImportTest {
                 }
             }
         }
-        throw new AssertionError("redis-server does not start: " + Files.readString(log));
+        throw new AssertionError("redis-server did not start: " + Files.readString(log));
     }
 
     /** An import connects to two servers. */
@@ -479,7 +479,7 @@ class RedisImportTest {
     }
 
     @Test
-    void importIntoAStoreIsUnaffected() throws IOException {
+    void importArgumentsSelectBetweenRedisAndLocalStoreImport() throws IOException {
         Path dump = Files.writeString(directory.resolve("dump.rdb"), "REDIS0011");
         Path table = Files.writeString(directory.resolve("table.csv"), "key,value");
         for (String[] redis : new String[][] {

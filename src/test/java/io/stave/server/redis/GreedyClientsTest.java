@@ -54,9 +54,9 @@ class GreedyClientsTest {
         server = new ProcessBuilder(words)
                 .redirectError(directory.resolve("log").toFile())
                 .start();
-        BufferedReader said =
+        BufferedReader output =
                 new BufferedReader(new InputStreamReader(server.getInputStream(), StandardCharsets.UTF_8));
-        for (String line = said.readLine(); redis == 0; line = said.readLine()) {
+        for (String line = output.readLine(); redis == 0; line = output.readLine()) {
             assertTrue(line != null, "the server did not start");
             if (line.matches(" *curl http.*/kv/hello")) {
                 http = Integer.parseInt(line.replaceAll(".*:(\\d+)/kv/hello", "$1"));
@@ -109,7 +109,7 @@ class GreedyClientsTest {
                 thread.setDaemon(true);
                 thread.start();
             }
-            assertOthersGoOn(what);
+            assertOtherClientsAreServed(what);
         } finally {
             for (RawClient client : clients) {
                 client.close();
@@ -117,7 +117,7 @@ class GreedyClientsTest {
         }
     }
 
-    private static void assertOthersGoOn(String what) throws Exception {
+    private static void assertOtherClientsAreServed(String what) throws Exception {
         HttpRequest probe = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + http + "/livez"))
                 .timeout(Duration.ofSeconds(60))
                 .build();
@@ -126,7 +126,7 @@ class GreedyClientsTest {
             assertEquals("+OK", other.call("SET", "small", "1"), what);
             assertEquals("1", other.call("GET", "small"), what);
         } catch (IOException e) {
-            throw new AssertionError(what + ", and the server says: " + Files.readString(directory.resolve("log")), e);
+            throw new AssertionError(what + "; server log: " + Files.readString(directory.resolve("log")), e);
         }
         assertEquals(200, HTTP.send(probe, BodyHandlers.ofString()).statusCode(), what);
     }
@@ -135,17 +135,17 @@ class GreedyClientsTest {
         String value = "v".repeat(900_000);
         try (RawClient client = new RawClient(redis)) {
             for (String key : new String[] {"1", "2"}) {
-                String answer = "-";
-                while (answer.startsWith("-TRYAGAIN") || answer.equals("-")) {
-                    answer = client.call("SET", key, value);
+                String reply = "-";
+                while (reply.startsWith("-TRYAGAIN") || reply.equals("-")) {
+                    reply = client.call("SET", key, value);
                 }
-                assertEquals("+OK", answer);
+                assertEquals("+OK", reply);
             }
         }
     }
 
     @Test
-    void noCommandExhaustsServerMemory() throws Exception {
+    void noRedisCommandCanExhaustTheServersHeap() throws Exception {
         String names;
         try (RawClient client = new RawClient(redis)) {
             names = client.call("COMMAND", "LIST");

@@ -62,15 +62,15 @@ public final class RawClient implements AutoCloseable {
      * Runs lines like {@code GET a => 1}. A trailing star matches any suffix of the reply, and {@code :~100} matches a
      * TTL in seconds that may have decreased since.
      */
-    public void play(String script) throws IOException {
+    public void assertReplies(String script) throws IOException {
         for (String line : script.strip().split("\n")) {
             String[] parts = line.strip().split(" => ?", 2);
             String reply = call((Object[]) parts[0].split(" "));
             String expected = parts[1];
             if (expected.startsWith(":~")) {
-                long most = Long.parseLong(expected.substring(2));
+                long max = Long.parseLong(expected.substring(2));
                 long left = Long.parseLong(reply.substring(1));
-                expected = left <= most && left > most / 2 ? reply : expected;
+                expected = left <= max && left > max / 2 ? reply : expected;
             } else if (expected.endsWith("*")) {
                 expected = expected.substring(0, expected.length() - 1);
                 reply = reply.substring(0, Math.min(reply.length(), expected.length()));

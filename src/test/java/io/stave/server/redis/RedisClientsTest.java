@@ -41,7 +41,7 @@ class RedisClientsTest {
     }
 
     @Test
-    void jedis() {
+    void jedisCanRunCommandsPipelinesAndTransactions() {
         try (JedisPooled jedis = new JedisPooled(
                 new HostAndPort("127.0.0.1", server.redisPort()),
                 DefaultJedisClientConfig.builder().timeoutMillis(60_000).build())) {
@@ -67,7 +67,7 @@ class RedisClientsTest {
     }
 
     @Test
-    void lettuce() {
+    void lettuceCanRunCommandsAndTransactions() {
         RedisClient client = RedisClient.create("redis://127.0.0.1:" + server.redisPort());
         try (StatefulRedisConnection<String, String> connection = client.connect()) {
             RedisCommands<String, String> commands = connection.sync();

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Redis commands that involve more than the node that receives them. */
+/** Tests Redis commands that involve other nodes than the one that receives them. */
 @Timeout(600)
 class RedisClusterTest {
 
@@ -61,7 +61,7 @@ class RedisClusterTest {
     }
 
     @Test
-    void pubsubCountsEachSubscriberOfTheClusterOnce() throws Exception {
+    void pubsubIntrospectionCountsSubscribersAcrossTheCluster() throws Exception {
         try (RawClient first = connect(0);
                 RawClient second = connect(1);
                 RawClient ofClusterClient = connect(1)) {

@@ -83,7 +83,7 @@ class RedisConnectionTest {
             commands.writeBytes(RawClient.command("PING"));
         }
         try (RawClient client = new RawClient(server.redisPort())) {
-            CompletableFuture<Void> sent = sendAside(client, commands.toByteArray());
+            CompletableFuture<Void> sent = sendAsync(client, commands.toByteArray());
             for (int i = 0; i < count; i++) {
                 assertEquals("+OK", client.read());
                 assertEquals(Integer.toString(i), client.read());
@@ -95,7 +95,7 @@ class RedisConnectionTest {
 
     /** The commands go to the store as one batch, and one of them exceeds the quota. */
     @Test
-    void eachPipelinedCommandGetsItsOwnReply(@TempDir Path limited) throws IOException {
+    void pipelinedCommandOverQuotaDoesNotFailTheOtherCommands(@TempDir Path limited) throws IOException {
         Namespace small = Namespace.of("small");
         Settings settings = TestServer.in(limited)
                 .maxConnections(1_000)
@@ -103,7 +103,7 @@ class RedisConnectionTest {
                 .settings();
         try (Server server = Server.start(settings);
                 RawClient client = new RawClient(server.redisPort())) {
-            client.play("""
+            client.assertReplies("""
                     SELECT small => +OK
                     SET a 1 => +OK
                     """);
@@ -121,7 +121,7 @@ class RedisConnectionTest {
     }
 
     @Test
-    void deferredCommandCountsOnceTowardsTheRateLimit(@TempDir Path limited) throws IOException {
+    void pipelinedCommandsEachCountOnceTowardsTheRateLimit(@TempDir Path limited) throws IOException {
         Map<Namespace, Long> rates = Map.of(Namespace.of("busy"), 3L);
         try (Server busy = TestServer.in(limited).requestsPerSecond(rates).start();
                 RawClient client = new RawClient(busy.redisPort())) {
@@ -137,7 +137,7 @@ class RedisConnectionTest {
         }
     }
 
-    private static CompletableFuture<Void> sendAside(RawClient client, byte[] bytes) {
+    private static CompletableFuture<Void> sendAsync(RawClient client, byte[] bytes) {
         return CompletableFuture.runAsync(() -> {
             try {
                 client.send(bytes);
@@ -148,7 +148,7 @@ class RedisConnectionTest {
     }
 
     @Test
-    void repliesWaitForASlowReader() throws IOException {
+    void slowReaderGetsAllRepliesWithoutBlockingOtherClients() throws IOException {
         String value = "v".repeat(200_000);
         int count = 200;
         try (RawClient client = new RawClient(server.redisPort());
@@ -177,7 +177,7 @@ class RedisConnectionTest {
     }
 
     @Test
-    void sentCommandsExecuteAfterTheClientDisconnects() throws IOException {
+    void commandsAlreadySentExecuteAfterTheClientDisconnects() throws IOException {
         try (RawClient client = new RawClient(server.redisPort())) {
             client.send(RawClient.command("CLIENT", "REPLY", "OFF"));
             for (int i = 1; i <= 1_000; i++) {
@@ -215,20 +215,20 @@ class RedisConnectionTest {
     }
 
     @Test
-    void tokensEnforceTheirRights(@TempDir Path guarded) throws IOException {
+    void redisCommandsAreLimitedToTheRightsOfTheirToken(@TempDir Path guarded) throws IOException {
         AccessControl access = new AccessControl(guarded);
         String reader = access.create(new Grant("reader", Right.READ, null));
         String shop = access.create(new Grant("shop", Right.WRITE, Namespace.of("shop")));
         String admin = access.create(new Grant("admin", Right.ADMIN, null));
         try (Server strict = TestServer.in(guarded).maxConnections(1_000).start();
                 RawClient client = new RawClient(strict.redisPort())) {
-            client.play("""
+            client.assertReplies("""
                     PING => -NOAUTH Authentication required.
                     HELLO 3 => -NOAUTH HELLO must be called with the client already authenticated*
                     AUTH wrong => -WRONGPASS invalid username-password pair or user is disabled.
                     """);
             assertEquals("+OK", client.call("AUTH", reader));
-            client.play("""
+            client.assertReplies("""
                     GET a => nil
                     SET a 1 => -NOPERM the token 'reader' may read, but this requires write
                     CLIENT LIST => -NOPERM*
@@ -240,7 +240,7 @@ class RedisConnectionTest {
             assertEquals("+OK", client.call("AUTH", admin));
             assertEquals("+OK", client.call("SET", "secret", "1"));
             assertTrue(client.call("HELLO", "2", "AUTH", "default", shop).startsWith("[server"));
-            client.play("""
+            client.assertReplies("""
                     SET a 1 => +OK
                     FLUSHDB => -NOPERM*
                     MULTI => +OK
@@ -289,12 +289,9 @@ class RedisConnectionTest {
                     () -> "",
                     new AtomicBoolean(),
                     List::of);
-            BareFrontEnd alone = new BareFrontEnd(shared, registry);
-            vertx.deployVerticle(alone)
-                    .toCompletionStage()
-                    .toCompletableFuture()
-                    .join();
-            return alone;
+            BareFrontEnd bare = new BareFrontEnd(shared, registry);
+            vertx.deployVerticle(bare).toCompletionStage().toCompletableFuture().join();
+            return bare;
         }
 
         @Override
@@ -315,7 +312,7 @@ class RedisConnectionTest {
                     .count();
         }
 
-        void minutePasses() {
+        void advanceOneMinute() {
             minutes++;
             long now = System.nanoTime() + minutes * TimeUnit.SECONDS.toNanos(61);
             context.runOnContext(nothing -> frontEnd.check(now));
@@ -326,23 +323,23 @@ class RedisConnectionTest {
     void stalledClientsTimeOutButIdleOnesDoNot(@TempDir Path store) throws IOException {
         Vertx vertx = Vertx.vertx();
         try (StandaloneService service = StandaloneService.open(store.resolve("store"), Durability.OS, Map.of())) {
-            BareFrontEnd alone = BareFrontEnd.start(vertx, service, new AccessControl(store), new MemoryBudget());
-            try (RawClient silent = new RawClient(alone.port);
-                    RawClient half = new RawClient(alone.port);
-                    RawClient deaf = new RawClient(alone.port)) {
-                assertEquals("+PONG", silent.call("PING"));
+            BareFrontEnd bare = BareFrontEnd.start(vertx, service, new AccessControl(store), new MemoryBudget());
+            try (RawClient idle = new RawClient(bare.port);
+                    RawClient half = new RawClient(bare.port);
+                    RawClient nonReading = new RawClient(bare.port)) {
+                assertEquals("+PONG", idle.call("PING"));
                 half.send(RawClient.ascii("PING\r\n*2\r\n$3\r\nGET\r\n$1"));
                 assertEquals("+PONG", half.read());
-                alone.minutePasses();
+                bare.advanceOneMinute();
                 assertTrue(half.isClosed());
-                assertEquals("+PONG", silent.call("PING"));
-                assertEquals("+OK", deaf.call("CLIENT", "SETNAME", "deaf"));
-                assertEquals("+OK", deaf.call("SET", "large", "v".repeat(1_000_000)));
+                assertEquals("+PONG", idle.call("PING"));
+                assertEquals("+OK", nonReading.call("CLIENT", "SETNAME", "deaf"));
+                assertEquals("+OK", nonReading.call("SET", "large", "v".repeat(1_000_000)));
                 for (int i = 0; i < 100; i++) {
-                    deaf.send(RawClient.command("GET", "large"));
+                    nonReading.send(RawClient.command("GET", "large"));
                 }
-                while (silent.call("CLIENT", "LIST").contains("name=deaf")) {
-                    alone.minutePasses();
+                while (idle.call("CLIENT", "LIST").contains("name=deaf")) {
+                    bare.advanceOneMinute();
                 }
             }
         } finally {
@@ -357,9 +354,9 @@ class RedisConnectionTest {
         MemoryBudget memory = new MemoryBudget();
         Vertx vertx = Vertx.vertx();
         try (StandaloneService service = StandaloneService.open(store.resolve("store"), Durability.OS, Map.of())) {
-            BareFrontEnd alone = BareFrontEnd.start(vertx, service, new AccessControl(store), memory);
-            try (RawClient client = new RawClient(alone.port);
-                    RawClient silent = new RawClient(alone.port)) {
+            BareFrontEnd bare = BareFrontEnd.start(vertx, service, new AccessControl(store), memory);
+            try (RawClient client = new RawClient(bare.port);
+                    RawClient idle = new RawClient(bare.port)) {
                 assertEquals("+OK", client.call("SET", "large", value));
                 while (memory.tryReserve(1 << 20)) {
                     continue;
@@ -369,8 +366,8 @@ class RedisConnectionTest {
                 for (int i = 0; i < count; i++) {
                     commands.writeBytes(RawClient.command("GET", "large"));
                 }
-                silent.send(RawClient.command("CLIENT", "REPLY", "OFF"));
-                silent.send(commands.toByteArray());
+                idle.send(RawClient.command("CLIENT", "REPLY", "OFF"));
+                idle.send(commands.toByteArray());
                 client.send(commands.toByteArray());
                 for (int i = 0; i < count; i++) {
                     assertTrue(client.read().equals(value), "reply " + i);
@@ -382,12 +379,12 @@ class RedisConnectionTest {
     }
 
     @Test
-    void transactionOfConnectionCommandsReleasesItsMemory(@TempDir Path store) throws IOException {
+    void transactionOfOnlyPingsReleasesItsMemoryAfterExec(@TempDir Path store) throws IOException {
         MemoryBudget memory = new MemoryBudget();
         Vertx vertx = Vertx.vertx();
         try (StandaloneService service = StandaloneService.open(store.resolve("store"), Durability.OS, Map.of())) {
-            BareFrontEnd alone = BareFrontEnd.start(vertx, service, new AccessControl(store), memory);
-            try (RawClient client = new RawClient(alone.port)) {
+            BareFrontEnd bare = BareFrontEnd.start(vertx, service, new AccessControl(store), memory);
+            try (RawClient client = new RawClient(bare.port)) {
                 assertEquals("+OK", client.call("MULTI"));
                 while (memory.reserved() == 0) {
                     assertEquals("+QUEUED", client.call("PING"));
@@ -404,9 +401,9 @@ class RedisConnectionTest {
 
     /** In a cluster a read takes a while, and would see writes made in the meantime. */
     @Test
-    void writesDoNotOvertakePrecedingReads(@TempDir Path directory) throws Exception {
+    void pipelinedWriteDoesNotOvertakeAnEarlierRead(@TempDir Path directory) throws Exception {
         CompletableFuture<Void> current = new CompletableFuture<>();
-        Semaphore asked = new Semaphore(0);
+        Semaphore readStarted = new Semaphore(0);
         AtomicInteger writes = new AtomicInteger();
         Vertx vertx = Vertx.vertx();
         try (StandaloneService store = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of())) {
@@ -415,23 +412,23 @@ class RedisConnectionTest {
                     new Class<?>[] {KeyValueService.class},
                     (proxy, method, arguments) -> {
                         if (method.getName().equals("get")) {
-                            asked.release();
+                            readStarted.release();
                             return current.thenCompose(
                                     now -> store.get((NamespacedKey) arguments[0], (Consistency) arguments[1]));
                         }
                         writes.addAndGet(method.getName().equals("executeTogether") ? 1 : 0);
                         return method.invoke(store, arguments);
                     });
-            BareFrontEnd alone = BareFrontEnd.start(vertx, cluster, new AccessControl(directory), new MemoryBudget());
-            try (RawClient client = new RawClient(alone.port);
-                    RawClient other = new RawClient(alone.port)) {
+            BareFrontEnd bare = BareFrontEnd.start(vertx, cluster, new AccessControl(directory), new MemoryBudget());
+            try (RawClient client = new RawClient(bare.port);
+                    RawClient other = new RawClient(bare.port)) {
                 assertEquals("+OK", client.call("SET", "a", "1"));
                 ByteArrayOutputStream commands = new ByteArrayOutputStream();
                 commands.writeBytes(RawClient.command("GET", "a"));
                 commands.writeBytes(RawClient.command("DEL", "a"));
                 commands.writeBytes(RawClient.command("GET", "a"));
                 client.send(commands.toByteArray());
-                asked.acquire();
+                readStarted.acquire();
                 assertEquals("+PONG", other.call("PING")); // by now the event loop has processed the commands
                 assertEquals(1, writes.get());
                 current.complete(null);
@@ -448,7 +445,7 @@ class RedisConnectionTest {
     @Test
     void pendingReadsOfAClosedConnectionAreDropped(@TempDir Path directory) throws Exception {
         CompletableFuture<Void> first = new CompletableFuture<>();
-        Semaphore asked = new Semaphore(0);
+        Semaphore readStarted = new Semaphore(0);
         Semaphore written = new Semaphore(0);
         AtomicInteger reads = new AtomicInteger();
         Vertx vertx = Vertx.vertx();
@@ -468,24 +465,26 @@ class RedisConnectionTest {
                             return CompletableFuture.failedFuture(
                                     new ServiceException(Reason.VALUE_TOO_LONG, "for a test"));
                         }
-                        asked.release();
-                        Object answer = method.invoke(store, arguments);
-                        return first.thenCompose(now -> (CompletableFuture<?>) answer);
+                        readStarted.release();
+                        Object reply = method.invoke(store, arguments);
+                        return first.thenCompose(now -> (CompletableFuture<?>) reply);
                     });
-            BareFrontEnd alone = BareFrontEnd.start(vertx, slow, new AccessControl(directory), new MemoryBudget());
-            try (RawClient other = new RawClient(alone.port)) {
-                try (Socket client = new Socket("127.0.0.1", alone.port)) {
+            BareFrontEnd bare = BareFrontEnd.start(vertx, slow, new AccessControl(directory), new MemoryBudget());
+            try (RawClient other = new RawClient(bare.port)) {
+                try (Socket client = new Socket("127.0.0.1", bare.port)) {
                     client.getOutputStream()
                             .write("MGET a b\r\nMGET a b\r\nMGET a b\r\nSET b 1\r\n"
                                     .getBytes(StandardCharsets.US_ASCII));
-                    asked.acquire();
+                    readStarted.acquire();
                     client.setSoLinger(true, 0); // otherwise the client might still want the replies
                 }
                 while (other.call("CLIENT", "LIST").contains("cmd=set")) {
                     Thread.onSpinWait();
                 }
                 first.complete(null);
-                assertTrue(written.tryAcquire(1, TimeUnit.MINUTES), "but what he has written counts");
+                assertTrue(
+                        written.tryAcquire(1, TimeUnit.MINUTES),
+                        "the closed connection's write should still be executed");
                 assertEquals("+OK", other.call("SET", "a", "1"));
                 assertEquals(2, reads.get());
             }
@@ -496,29 +495,29 @@ class RedisConnectionTest {
 
     /** Values arrive late when they come from other nodes. */
     @Test
-    void readsReserveMemoryBeforeTheirValuesArrive(@TempDir Path directory) throws IOException {
+    void asynchronousReadsAreCountedOnceAsHitsOrMisses(@TempDir Path directory) throws IOException {
         Vertx vertx = Vertx.vertx();
         try (StandaloneService store = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of())) {
             KeyValueService slow = (KeyValueService) Proxy.newProxyInstance(
                     KeyValueService.class.getClassLoader(),
                     new Class<?>[] {KeyValueService.class},
                     (proxy, method, arguments) -> {
-                        Object answer = method.invoke(store, arguments);
+                        Object reply = method.invoke(store, arguments);
                         return method.getName().equals("get")
-                                ? CompletableFuture.supplyAsync(((CompletableFuture<?>) answer)::join)
-                                : answer;
+                                ? CompletableFuture.supplyAsync(((CompletableFuture<?>) reply)::join)
+                                : reply;
                     });
-            BareFrontEnd alone = BareFrontEnd.start(vertx, slow, new AccessControl(directory), new MemoryBudget());
-            try (RawClient client = new RawClient(alone.port)) {
-                client.play("""
+            BareFrontEnd bare = BareFrontEnd.start(vertx, slow, new AccessControl(directory), new MemoryBudget());
+            try (RawClient client = new RawClient(bare.port)) {
+                client.assertReplies("""
                         SET a 1 => +OK
                         GET a => 1
                         GET b => nil
                         GET a => 1
                         """);
             }
-            assertEquals(2, alone.reads("hit"));
-            assertEquals(1, alone.reads("miss"));
+            assertEquals(2, bare.reads("hit"));
+            assertEquals(1, bare.reads("miss"));
         } finally {
             vertx.close().toCompletionStage().toCompletableFuture().join();
         }
@@ -526,7 +525,7 @@ class RedisConnectionTest {
 
     /** Any web page can trigger such requests. */
     @Test
-    void httpRequestsAreLoggedOncePerMinute(@TempDir Path store) throws IOException {
+    void httpRequestsOnTheRedisPortAreLoggedOncePerMinute(@TempDir Path store) throws IOException {
         AtomicInteger warnings = new AtomicInteger();
         Logger log = Logger.getLogger("io.stave");
         Handler handler = new Handler() {
@@ -546,9 +545,9 @@ class RedisConnectionTest {
         log.addHandler(handler);
         Vertx vertx = Vertx.vertx();
         try (StandaloneService service = StandaloneService.open(store.resolve("store"), Durability.OS, Map.of())) {
-            BareFrontEnd alone = BareFrontEnd.start(vertx, service, new AccessControl(store), new MemoryBudget());
+            BareFrontEnd bare = BareFrontEnd.start(vertx, service, new AccessControl(store), new MemoryBudget());
             for (int i = 0; i < 3; i++) {
-                try (RawClient page = new RawClient(alone.port)) {
+                try (RawClient page = new RawClient(bare.port)) {
                     page.send(RawClient.ascii("GET / HTTP/1.1\r\n\r\n"));
                     assertTrue(page.isClosed());
                 }
@@ -580,15 +579,15 @@ class RedisConnectionTest {
         Map<String, Throwable> failures = new ConcurrentHashMap<>();
         Vertx vertx = Vertx.vertx();
         try (StandaloneService store = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of())) {
-            BareFrontEnd alone = BareFrontEnd.start(
+            BareFrontEnd bare = BareFrontEnd.start(
                     vertx, failing(store, failures), new AccessControl(directory), new MemoryBudget());
-            try (RawClient client = new RawClient(alone.port);
-                    RawClient other = new RawClient(alone.port)) {
+            try (RawClient client = new RawClient(bare.port);
+                    RawClient other = new RawClient(bare.port)) {
                 assertEquals("+OK", client.call("SET", "long", "v".repeat(2_000_000)));
                 ServiceException removed = new ServiceException(Reason.UNAVAILABLE, "this node was removed");
                 failures.put("open", removed);
-                String refusal = client.call("GET", "long");
-                assertTrue(refusal.startsWith("-ERR a large value cannot be read now: this node was removed"), refusal);
+                String error = client.call("GET", "long");
+                assertTrue(error.startsWith("-ERR a large value cannot be read now: this node was removed"), error);
                 assertEquals("+PONG", other.call("PING"));
 
                 failures.put("executeTogether", removed);
@@ -610,7 +609,7 @@ class RedisConnectionTest {
     }
 
     @Test
-    void clientIsNotLeftWaitingIfItsReplyFails(@TempDir Path store) throws IOException {
+    void clientGetsAnErrorOrADisconnectIfBuildingItsReplyFails(@TempDir Path store) throws IOException {
         KeyValueService broken = (KeyValueService) Proxy.newProxyInstance(
                 KeyValueService.class.getClassLoader(),
                 new Class<?>[] {KeyValueService.class},
@@ -619,9 +618,9 @@ class RedisConnectionTest {
                         CompletableFuture.delayedExecutor(10, TimeUnit.MILLISECONDS)));
         Vertx vertx = Vertx.vertx();
         try {
-            BareFrontEnd alone = BareFrontEnd.start(vertx, broken, new AccessControl(store), new MemoryBudget());
+            BareFrontEnd bare = BareFrontEnd.start(vertx, broken, new AccessControl(store), new MemoryBudget());
             for (String command : new String[] {"INCR", "GET"}) {
-                try (RawClient client = new RawClient(alone.port)) {
+                try (RawClient client = new RawClient(bare.port)) {
                     assertTrue(client.call(command, "a").startsWith("-ERR"));
                 } catch (EOFException e) {
                     // Closing the connection also signals the failure.
@@ -634,7 +633,7 @@ class RedisConnectionTest {
 
     /** A slow reader must still get the last value of a long reply, even if it has been overwritten since. */
     @Test
-    void allValuesOfAReplyArePinnedWhileItIsSent(@TempDir Path directory) throws Exception {
+    void mgetPinsAllLargeValuesBeforeSendingItsReply(@TempDir Path directory) throws Exception {
         Semaphore opened = new Semaphore(0);
         Vertx vertx = Vertx.vertx();
         try (StandaloneService store = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of())) {
@@ -645,8 +644,8 @@ class RedisConnectionTest {
                         opened.release(method.getName().equals("open") ? 1 : 0);
                         return method.invoke(store, arguments);
                     });
-            BareFrontEnd alone = BareFrontEnd.start(vertx, service, new AccessControl(directory), new MemoryBudget());
-            try (RawClient client = new RawClient(alone.port)) {
+            BareFrontEnd bare = BareFrontEnd.start(vertx, service, new AccessControl(directory), new MemoryBudget());
+            try (RawClient client = new RawClient(bare.port)) {
                 assertEquals("+OK", client.call("SET", "long", "v".repeat(20_000_000)));
                 client.send(RawClient.command("MGET", "long", "long"));
                 assertTrue(opened.tryAcquire(2, 1, TimeUnit.MINUTES));

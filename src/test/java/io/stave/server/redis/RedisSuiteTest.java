@@ -55,7 +55,7 @@ class RedisSuiteTest {
     }
 
     @Test
-    void redisTestSuitePasses(@TempDir Path directory) throws IOException, InterruptedException {
+    void upstreamRedisTestSuitePasses(@TempDir Path directory) throws IOException, InterruptedException {
         Path sources = Path.of(System.getenv("REDIS_TESTS"));
         for (String program : List.of("redis-cli", "redis-benchmark")) {
             Path link = sources.resolve("src").resolve(program);
@@ -72,10 +72,12 @@ class RedisSuiteTest {
         String sharded = Files.readString(sources.resolve("tests/unit/pubsubshard.tcl"));
         Files.writeString(
                 sources.resolve("tests/unit/pubsubshard-one.tcl"),
-                patient(sharded.substring(0, sharded.indexOf("start_server", 1)).replace(" external:skip", "")));
+                awaitingUnsubscribes(
+                        sharded.substring(0, sharded.indexOf("start_server", 1)).replace(" external:skip", "")));
         // Some tests switch connections without waiting for replies, which works only on a single-threaded server.
         Path channels = sources.resolve("tests/unit/pubsub.tcl");
-        Files.writeString(channels.resolveSibling("pubsub-patient.tcl"), patient(Files.readString(channels)));
+        Files.writeString(
+                channels.resolveSibling("pubsub-patient.tcl"), awaitingUnsubscribes(Files.readString(channels)));
         Path skipped = directory.resolve(SKIPPED);
         try (InputStream list = RedisSuiteTest.class.getResourceAsStream(SKIPPED)) {
             String lines = new String(list.readAllBytes(), StandardCharsets.UTF_8);
@@ -84,7 +86,7 @@ class RedisSuiteTest {
         // Some tests fail if the machine stalls for half a second, even against Redis.
         String failures = run(sources, skipped, directory.resolve("first"));
         if (!failures.isEmpty()) {
-            System.out.println("Once more, for: " + failures);
+            System.out.println("Retrying after these failures: " + failures);
             assertEquals("", run(sources, skipped, directory.resolve("second")));
         }
     }
@@ -109,7 +111,7 @@ class RedisSuiteTest {
     }
 
     /** Patches the pub/sub tests to await the replies to unsubscribing, and to unsubscribe before closing. */
-    private static String patient(String tests) {
+    private static String awaitingUnsubscribes(String tests) {
         return tests.replaceAll(
                         "(?m)^ *[ps]?unsubscribe (\\$rd1)(?=\n *assert_equal 0)", "$0; $1 read; $1 read; $1 read")
                 .replaceAll("(?m)^ *(\\$rd\\d?) close$", "$1 reset; while {[$1 read] ne {RESET}} {}; $0");

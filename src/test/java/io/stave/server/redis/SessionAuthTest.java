@@ -19,11 +19,11 @@ import org.junit.jupiter.api.io.TempDir;
 class SessionAuthTest {
 
     @Test
-    void revokingATokenRevokesItsConnectionsRights(@TempDir Path directory) throws IOException {
+    void revokingATokenDeauthenticatesItsOpenConnections(@TempDir Path directory) throws IOException {
         AccessControl access = new AccessControl(directory);
         SessionAuth login = new SessionAuth(access);
         assertTrue(login.refresh());
-        assertTrue(login.isAuthenticated(), "there is no token yet");
+        assertTrue(login.isAuthenticated(), "no token exists yet");
         String token = access.create(new Grant("leaver", Right.WRITE, null));
         assertTrue(login.refresh());
         assertFalse(login.isAuthenticated());
@@ -37,6 +37,6 @@ class SessionAuthTest {
         assertTrue(login.refresh());
         assertFalse(login.isAuthenticated());
         assertThrows(
-                ReplyException.class, () -> login.authenticate("leaver", other), "it is the token of somebody else");
+                ReplyException.class, () -> login.authenticate("leaver", other), "the token belongs to another user");
     }
 }

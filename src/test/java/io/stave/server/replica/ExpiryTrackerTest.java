@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ExpiryTrackerTest {
 
-    private static final long PLENTY = 1L << 30;
+    private static final long AMPLE_MEMORY = 1L << 30;
 
     /** The store's clock, which the test advances. */
     private volatile long now = 1;
@@ -69,8 +69,8 @@ class ExpiryTrackerTest {
     @Test
     void overwritingAnExpiredKeyReportsItsExpiry() {
         put(2);
-        ExpiryTracker expiries = new ExpiryTracker(PLENTY, expired::add);
-        assertFalse(expiries.scan(store, PLENTY));
+        ExpiryTracker expiries = new ExpiryTracker(AMPLE_MEMORY, expired::add);
+        assertFalse(expiries.scan(store, AMPLE_MEMORY));
         List<Write> writes = List.of(new Write(key(0), null), new Write(key(1), null));
         writes.forEach(write -> write.time = 1_000);
         expiries.written(writes);
@@ -78,17 +78,17 @@ class ExpiryTrackerTest {
     }
 
     @Test
-    void scanResumesWhereItStopped() {
+    void expiryScanResumesAcrossBatches() {
         List<NamespacedKey> keys = put(ExpiryTracker.SCAN_BATCH_KEYS + 10);
-        ExpiryTracker expiries = new ExpiryTracker(PLENTY, expired::add);
-        assertTrue(expiries.scan(store, PLENTY));
-        assertFalse(expiries.scan(store, PLENTY));
+        ExpiryTracker expiries = new ExpiryTracker(AMPLE_MEMORY, expired::add);
+        assertTrue(expiries.scan(store, AMPLE_MEMORY));
+        assertFalse(expiries.scan(store, AMPLE_MEMORY));
         assertEquals(List.of(), expired(expiries, 999));
         assertEquals(keys, expired(expiries, Long.MAX_VALUE - 1));
     }
 
     @Test
-    void expiriesBeyondTheMemoryLimitAreFoundInTime() {
+    void keysExpireOnTimeEvenIfNotAllExpiriesFitInMemory() {
         List<NamespacedKey> keys = put(100);
         long memory = 10L * ExpiryTracker.OVERHEAD;
         ExpiryTracker expiries = new ExpiryTracker(memory, expired::add);
@@ -102,13 +102,13 @@ class ExpiryTrackerTest {
     @Test
     void keyDeletedDuringAScanIsNotReportedAsExpired() {
         put(2);
-        ExpiryTracker expiries = new ExpiryTracker(PLENTY, expired::add);
+        ExpiryTracker expiries = new ExpiryTracker(AMPLE_MEMORY, expired::add);
         Stave overtaken = (Stave) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Stave.class}, (proxy, method, arguments) -> {
                     expiries.written(List.of(new Write(key(0), null)));
                     return method.invoke(store, arguments);
                 });
-        assertFalse(expiries.scan(overtaken, PLENTY));
+        assertFalse(expiries.scan(overtaken, AMPLE_MEMORY));
         assertEquals(List.of(key(1)), expired(expiries, 2_000));
     }
 }

@@ -28,34 +28,34 @@ class FsyncTest {
     @TempDir
     private Path directory;
 
-    private boolean isForced() {
+    private boolean wasFsynced() {
         return files.events().stream().anyMatch(event -> event.startsWith("fdatasync"));
     }
 
-    private boolean forcesWrites(Durability durability) {
+    private boolean fsyncsWrites(Durability durability) {
         Path store = files.watched(directory.resolve(durability + "/store"));
         try (StandaloneService server = StandaloneService.open(store, durability, Map.of())) {
-            boolean unused = isForced();
+            boolean unused = wasFsynced();
             assertTrue(server.execute(ServiceTransaction.of(PUT), Consistency.QUORUM)
                     .join()
                     .applied());
-            return isForced();
+            return wasFsynced();
         }
     }
 
     @Test
-    void serverSyncsAcknowledgedWrites() {
-        assertTrue(forcesWrites(Durability.SYNC));
-        assertEquals(false, forcesWrites(Durability.OS), "or this test would see nothing");
+    void writesAreFsyncedOnlyWithSyncDurability() {
+        assertTrue(fsyncsWrites(Durability.SYNC));
+        assertEquals(false, fsyncsWrites(Durability.OS), "otherwise this test could not detect a missing fsync");
     }
 
     @Test
-    void nodeSyncsHandOffs() {
+    void hintedHandOffsAreFsyncedBeforeTheyAreAcknowledged() {
         try (HandOffStore store = new HandOffStore(files.watched(directory.resolve("kept")))) {
             store.accept("a:1:2", new HandOff(PUT, 1, 1, 1));
-            boolean unused = isForced();
+            boolean unused = wasFsynced();
             store.accept("a:1:2", new HandOff(PUT, 2, 2, 2));
-            assertTrue(isForced());
+            assertTrue(wasFsynced());
         }
     }
 }

@@ -76,17 +76,17 @@ class HandOffTest {
     }
 
     /** Applies a transaction {@code time} milliseconds after the start. */
-    private Attempt<Outcome> bring(long time, ServiceTransaction transaction) {
+    private Attempt<Outcome> apply(long time, ServiceTransaction transaction) {
         byte[] entry = TransactionCodec.encode(transaction);
         TransactionCodec.stamp(entry, START + time, notes);
-        Attempt<Outcome> answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
+        Attempt<Outcome> response = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
         replica.commit();
         versions.put(time, replica.applied());
-        return answer;
+        return response;
     }
 
     private Result at(long time, ServiceTransaction transaction) {
-        return bring(time, transaction).get().result();
+        return apply(time, transaction).get().result();
     }
 
     private Result at(long time, Command command) {
@@ -107,7 +107,7 @@ class HandOffTest {
         return new HandOff(write, START + taken, START + taken - 10, known);
     }
 
-    private static void refused(Refusal expected, Result result) {
+    private static void assertRejected(Refusal expected, Result result) {
         assertFalse(result.done());
         assertEquals(expected, Refusal.values()[(int) result.number()]);
     }
@@ -118,92 +118,92 @@ class HandOffTest {
     }
 
     @Test
-    void newerWriteWins() {
+    void hintedHandOffIsAppliedOnlyIfNewerThanTheLastWrite() {
         at(10, put("log"));
-        refused(Refusal.OLDER, at(50, handOff(9, put("late"))));
+        assertRejected(Refusal.OLDER, at(50, handOff(9, put("late"))));
         assertTrue(at(51, handOff(20, put("late"))).done());
         assertEquals("late", value());
         assertEquals(START + 20, replica.get(KEY).written());
-        refused(Refusal.OLDER, at(52, handOff(19, new Delete(KEY))));
+        assertRejected(Refusal.OLDER, at(52, handOff(19, new Delete(KEY))));
         assertTrue(at(53, handOff(21, new Delete(KEY))).done());
         assertNull(value());
-        refused(Refusal.OLDER, at(54, handOff(20, put("later"))));
+        assertRejected(Refusal.OLDER, at(54, handOff(20, put("later"))));
     }
 
     @Test
-    void deletesAndExpiriesAreRememberedForADay() {
+    void hintedHandOffOlderThanADeleteOrExpiryIsRejectedForADay() {
         at(1, put("log"));
         at(10, new Delete(KEY));
-        refused(Refusal.OLDER, at(20, handOff(9, put("late"))));
+        assertRejected(Refusal.OLDER, at(20, handOff(9, put("late"))));
         at(21, new Delete(KEY));
-        refused(Refusal.OLDER, at(22, handOff(20, put("late"))));
+        assertRejected(Refusal.OLDER, at(22, handOff(20, put("late"))));
         at(30, put("log", START + 40, Condition.NONE));
-        refused(Refusal.OLDER, at(50, handOff(29, put("late"))));
+        assertRejected(Refusal.OLDER, at(50, handOff(29, put("late"))));
         at(60, put("log"));
         at(70, new SetExpiry(KEY, START + 80, SetExpiry.When.ALWAYS));
-        refused(Refusal.OLDER, at(90, handOff(69, put("late"))));
+        assertRejected(Refusal.OLDER, at(90, handOff(69, put("late"))));
         at(92, new Put(OTHER, new byte[1]));
         at(95, new Command.Copy(OTHER, KEY, true, false));
-        refused(Refusal.OLDER, at(99, handOff(94, put("late"))));
+        assertRejected(Refusal.OLDER, at(99, handOff(94, put("late"))));
         at(100, new Delete(KEY));
         long day = HandOff.DELETE_RETENTION_MILLIS;
-        refused(Refusal.OLDER, at(day + 98, handOff(99, put("late"))));
-        refused(Refusal.LATE, at(day + 101, handOff(101, put("late"))));
+        assertRejected(Refusal.OLDER, at(day + 98, handOff(99, put("late"))));
+        assertRejected(Refusal.LATE, at(day + 101, handOff(101, put("late"))));
         assertTrue(at(day + 101, handOff(102, put("late"))).done());
     }
 
     @Test
-    void conditionalWriteIsNotOverwritten() {
+    void hintedHandOffDoesNotOverwriteAnUnseenConditionalWrite() {
         at(10, put("lock", Value.NEVER, Condition.ABSENT));
-        refused(Refusal.CONDITIONAL, at(30, handOff(19, put("late"))));
-        assertTrue(at(31, handOff(20, put("late"))).done(), "the node knew of it");
+        assertRejected(Refusal.CONDITIONAL, at(30, handOff(19, put("late"))));
+        assertTrue(at(31, handOff(20, put("late"))).done(), "the node had seen the conditional write");
         ServiceTransaction checked = new ServiceTransaction(
                 List.of(put("log")), List.of(new Requirement(KEY, Condition.PRESENT)), false, null);
         at(40, checked);
-        refused(Refusal.CONDITIONAL, at(50, handOff(45, new Delete(KEY))));
+        assertRejected(Refusal.CONDITIONAL, at(50, handOff(45, new Delete(KEY))));
         at(51, put("log"));
-        assertTrue(at(60, handOff(55, put("late"))).done(), "what was put under a condition is gone");
+        assertTrue(at(60, handOff(55, put("late"))).done(), "the conditional write was overwritten");
         at(70, put("lock", START + 80, Condition.PRESENT));
         at(71, new SetExpiry(KEY, START + 100, SetExpiry.When.ALWAYS));
-        refused(Refusal.CONDITIONAL, at(90, handOff(79, put("late"))));
+        assertRejected(Refusal.CONDITIONAL, at(90, handOff(79, put("late"))));
     }
 
     @Test
-    void futureTimestampDoesNotBlockLaterWrites() {
+    void hintedHandOffWithAFutureTimestampDoesNotBlockLaterOnes() {
         assertTrue(at(10, handOff(5_000, put("late"))).done());
         assertTrue(at(12, handOff(11, put("later"))).done());
         assertEquals("later", value());
     }
 
     @Test
-    void handOffThatExpiredMeanwhileIsAbsent() {
+    void hintedHandOffWhoseTtlHasPassedLeavesTheKeyAbsent() {
         at(10, put("log"));
         assertTrue(at(50, handOff(20, put("late", START + 30, Condition.NONE))).done());
         assertNull(value());
     }
 
     @Test
-    void duplicateHandOffIsAppliedOnce() {
+    void duplicateHintedHandOffIsAppliedOnce() {
         Item item = Item.of("a:1:2", handOff(10, put("late")));
         assertTrue(at(20, item.transaction()).done());
         at(30, put("log"));
-        assertTrue(at(40, item.transaction()).done(), "it is answered as before");
+        assertTrue(at(40, item.transaction()).done(), "a duplicate gets the original result");
         assertEquals("log", value());
     }
 
     /** A delete costs nothing extra while no node accepts hand-offs. */
     @Test
-    void nothingIsRecordedUnlessTheLeaderRequestsIt() {
+    void deletesLeaveNoTimestampRecordWhileHintedHandOffIsInactive() {
         notes = TransactionCodec.NOTES_CONDITIONS;
         at(1, put("log"));
         at(2, new Delete(KEY));
         at(3, new Delete(KEY));
-        assertEquals(1, replica.stats().keys(), "how far the log is applied");
+        assertEquals(1, replica.stats().keys(), "only the applied index should be stored");
     }
 
     /** A child shard must not inherit records about moved keys, other keys or later requests. */
     @Test
-    void childReplicasCreatedLateAreEqual() {
+    void childShardReplicasCreatedAtDifferentTimesAreIdentical() {
         int slot = Slots.of(KEY);
         Slots given = slot < Slots.COUNT / 2 ? new Slots(0, slot + 1) : new Slots(slot, Slots.COUNT);
         NamespacedKey stays = IntStream.range(0, 100)
@@ -218,7 +218,7 @@ class HandOffTest {
         for (int time = 4; time < 6; time++) {
             Idempotency once = new Idempotency(Namespace.DEFAULT, new byte[] {(byte) time}, new byte[32]);
             at(time, new ServiceTransaction(List.of(new Delete(stays)), List.of(), false, once));
-            Attempt<Outcome> noted = bring(time, ServiceTransaction.of(new Put(KEY.due(), new byte[] {(byte) time})));
+            Attempt<Outcome> noted = apply(time, ServiceTransaction.of(new Put(KEY.due(), new byte[] {(byte) time})));
             Path copy = directory.resolve("copy" + time);
             replica.checkpoint(copy);
             ReplicaState.inherit(copy, replica.offspring().get(0));
@@ -231,72 +231,76 @@ class HandOffTest {
 
     /** Log time stands still while a write is pending, so the next entry has the same time. */
     @Test
-    void handOffLosesToAnUnseenWriteWithTheLastKnownTime() {
+    void hintedHandOffLosesToAnUnseenWriteWithTheSameTimestamp() {
         at(10, put("known"));
         HandOff late = replica.handOff(put("late"), START + 10);
         HandOff other = replica.handOff(new Put(OTHER, new byte[1]), START + 10);
         at(10, put("next"));
-        refused(Refusal.OLDER, at(20, late));
+        assertRejected(Refusal.OLDER, at(20, late));
         assertTrue(at(21, other).done());
-        assertTrue(at(22, replica.handOff(put("later"), START + 21)).done(), "the node knew of all that was there");
+        assertTrue(at(22, replica.handOff(put("later"), START + 21)).done(), "the node had seen all earlier writes");
     }
 
     /** Without a leader, the node's clock kept running while log time did not. */
     @Test
-    void handOffWithUncertainTimeLosesToAllUnseenWrites() {
+    void hintedHandOffWithAnUncertainTimeLosesToAllUnseenWrites() {
         at(10, put("known"));
         HandOff first = replica.handOff(put("first"), START + 30);
-        HandOff unsure = new HandOff(put("unsure"), START + 40, first.since(), first.known(), false);
-        assertTrue(at(50, unsure).done());
-        refused(Refusal.OLDER, at(51, first)); // a peer delivers its copy
+        HandOff uncertain = new HandOff(put("unsure"), START + 40, first.since(), first.known(), false);
+        assertTrue(at(50, uncertain).done());
+        assertRejected(Refusal.OLDER, at(51, first)); // a peer delivers its copy
         at(52, put("next"));
-        refused(Refusal.OLDER, at(60, new HandOff(put("late"), START + 55, first.since(), first.known(), false)));
-        refused(Refusal.LATE, at(11 + HandOff.DELETE_RETENTION_MILLIS, unsure));
+        assertRejected(
+                Refusal.OLDER, at(60, new HandOff(put("late"), START + 55, first.since(), first.known(), false)));
+        assertRejected(Refusal.LATE, at(11 + HandOff.DELETE_RETENTION_MILLIS, uncertain));
     }
 
     /** Replicas on the first release apply the same entry and must reach the same result. */
     @Test
-    void unversionedHandOffIsResolvedByTimestamps() {
+    void oldFormatHintedHandOffIsResolvedByTimestampsAlone() {
         at(10, put("lock", Value.NEVER, Condition.ABSENT));
-        refused(Refusal.OLDER, at(20, new HandOff(put("late"), START + 10, START + 10, HandOff.NO_VERSION)));
-        refused(Refusal.CONDITIONAL, at(21, new HandOff(put("late"), START + 15, START + 9, HandOff.NO_VERSION)));
+        assertRejected(Refusal.OLDER, at(20, new HandOff(put("late"), START + 10, START + 10, HandOff.NO_VERSION)));
+        assertRejected(
+                Refusal.CONDITIONAL, at(21, new HandOff(put("late"), START + 15, START + 9, HandOff.NO_VERSION)));
         assertTrue(at(22, new HandOff(put("late"), START + 15, START + 10, HandOff.NO_VERSION))
                 .done());
         assertEquals(START + 15, replica.get(KEY).written());
     }
 
     @Test
-    void unversionedHandOffLosesToALockWithTheLastKnownTime() {
+    void oldFormatHintedHandOffLosesToALockWithTheSameTimestamp() {
         at(10, put("known"));
         HandOff late = replica.handOff(put("late"), START + 30).withoutVersion();
         at(10, put("lock", Value.NEVER, Condition.PRESENT));
-        refused(Refusal.CONDITIONAL, at(40, late));
+        assertRejected(Refusal.CONDITIONAL, at(40, late));
     }
 
     /** Every upgrade is a restart, after which the times of all stored hand-offs are uncertain. */
     @Test
-    void unversionedHandOffKeepsItsTimestamp() {
+    void oldFormatHintedHandOffsAreOrderedByTheirOriginalTimestamps() {
         at(10, put("known"));
         HandOff older = replica.handOff(put("older"), START + 20).withoutVersion();
         HandOff newer =
                 replica.handOff(put("newer"), START + 30).withoutVersion().at(START + 30, false);
-        assertEquals(newer, newer.at(START + 30, true), "its form has no place for a doubt");
+        assertEquals(newer, newer.at(START + 30, true), "the old format cannot mark a time as uncertain");
         assertTrue(at(40, newer).done());
-        refused(Refusal.OLDER, at(41, older));
+        assertRejected(Refusal.OLDER, at(41, older));
     }
 
     /** The key is in another shard, whose log time may be earlier. */
     @Test
-    void handOffForAMovedKeyHasNoKnownState() {
+    void hintedHandOffForAKeyMovedByASplitCarriesNoKnownVersion() {
         at(10, put("known"));
         at(11, new Command.Divide(7, Slots.ALL, List.of("a:1:2")));
         HandOff late = replica.handOff(put("late"), START + 12);
         assertEquals(0, late.known());
-        assertTrue(late.since() <= START - HandOff.DELETE_RETENTION_MILLIS / 4, "not since it was divided");
+        assertTrue(
+                late.since() <= START - HandOff.DELETE_RETENTION_MILLIS / 4,
+                "the node has seen no writes of the key since the split");
     }
 
     @Test
-    void readsSeeHandOffsThatWillBeApplied() {
+    void localReadSeesAPendingHintedHandOffOnlyIfItIsNewer() {
         at(10, put("log"));
         for (long taken = 9; taken <= 11; taken += 2) {
             ServiceTransaction reads =
@@ -308,7 +312,7 @@ class HandOffTest {
     }
 
     @Test
-    void storeKeepsTheNewestPerKeyAndRejectedHandOffs() {
+    void handOffStoreKeepsTheNewestWritePerKeyAndRejectedWrites() {
         Item first = Item.of("a:1:2", handOff(10, put("first")));
         Item second = Item.of("a:1:2", handOff(20, put("second")));
         try (HandOffStore store = new HandOffStore(directory.resolve("kept"))) {
@@ -317,7 +321,10 @@ class HandOffTest {
             store.add(first);
             assertEquals(second.id(), store.get(KEY).id());
             second = store.accept("a:1:2", second.write());
-            assertEquals(START + 21, store.get(KEY).write().taken(), "it came later, whatever the clock says");
+            assertEquals(
+                    START + 21,
+                    store.get(KEY).write().taken(),
+                    "a later write gets a later timestamp, regardless of the clock");
             store.remove(first);
             assertEquals(1, store.waitingCount());
         }
@@ -339,12 +346,12 @@ class HandOffTest {
     }
 
     @Test
-    void storeEnforcesItsSizeLimit() {
+    void handOffStoreRejectsWritesOverItsSizeLimit() {
         HandOff more = handOff(11, new Put(OTHER, new byte[600]));
         try (HandOffStore store = new HandOffStore(directory.resolve("kept"), 1_000)) {
             Item first = store.accept("a:1:2", handOff(10, put("x".repeat(600))));
-            ServiceException refusal = assertThrows(ServiceException.class, () -> store.accept("a:1:2", more));
-            assertEquals(Reason.DISK_FULL, refusal.reason());
+            ServiceException error = assertThrows(ServiceException.class, () -> store.accept("a:1:2", more));
+            assertEquals(Reason.DISK_FULL, error.reason());
             assertNull(store.get(OTHER));
             store.remove(first);
             assertEquals(more.taken(), store.accept("a:1:2", more).write().taken());
@@ -352,11 +359,11 @@ class HandOffTest {
     }
 
     @Test
-    void corruptHandOffDoesNotBlockOthers() throws IOException {
+    void corruptHintedHandOffDoesNotBlockTheOtherHandOffs() throws IOException {
         Path kept = directory.resolve("kept");
         byte[] damaged = "damaged".getBytes(US_ASCII);
         try (HandOffStore store = new HandOffStore(kept)) {
-            assertTrue(store.isIntact(), "there is nothing");
+            assertTrue(store.isIntact(), "an empty store is intact");
             store.add(Item.of("a:1:2", handOff(10, new Put(KEY, damaged))));
             store.add(Item.of("a:1:2", handOff(10, new Put(OTHER, new byte[1]))));
         }
@@ -369,7 +376,7 @@ class HandOffTest {
         try (HandOffStore store = new HandOffStore(kept)) {
             store.open();
             assertTrue(store.isLoaded());
-            assertFalse(store.isIntact(), "another node may have a copy");
+            assertFalse(store.isIntact(), "a peer may still have a copy");
             List<Item> left = store.waiting(null, 9);
             assertEquals(
                     List.of(OTHER),
@@ -378,7 +385,7 @@ class HandOffTest {
     }
 
     @Test
-    void outcomeOfACopyIsKeptForItsOriginNode() {
+    void deliveryOfAPeersHintedHandOffIsRememberedAcrossRestarts() {
         Item copy = Item.of("b:1:2", handOff(10, put("copy")));
         try (HandOffStore store = new HandOffStore(directory.resolve("kept"))) {
             store.add(copy);
@@ -397,7 +404,7 @@ class HandOffTest {
 
     /** A node without a majority cannot evaluate a condition: two clients could hold the same lock. */
     @Test
-    void onlyUnconditionalWritesCanBeHandedOff() {
+    void onlySingleUnconditionalWritesAreEligibleForHintedHandOff() {
         byte[] value = new byte[1];
         assertTrue(HandOff.isEligible(ServiceTransaction.of(new Put(KEY, value))));
         assertTrue(HandOff.isEligible(ServiceTransaction.of(new Delete(KEY))));

@@ -40,18 +40,18 @@ class LogTimeTest {
     private static Result apply(Replica replica, long time, Command command) {
         byte[] entry = TransactionCodec.encode(ServiceTransaction.of(command));
         TransactionCodec.stamp(entry, time);
-        Attempt<Outcome> answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
+        Attempt<Outcome> response = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
         replica.commit();
-        return answer.get().result();
+        return response.get().result();
     }
 
     @Test
     void keyStaysExpiredIfTheNextLeadersClockIsBehind() {
         try (Replica replica = new Replica(directory, unused -> new CompletableFuture<>(), Runnable::run)) {
             Result unused = apply(replica, 1_000, new Put(KEY, new byte[1], null, 2_000, Condition.NONE, false));
-            assertNotNull(replica.get(KEY), "though the machine's clock is far beyond");
+            assertNotNull(replica.get(KEY), "expiry depends on log time, not on the wall clock");
             ServiceTransaction read = ServiceTransaction.of(new Get(KEY));
-            assertNull(replica.get(read, 2_000).result().value(), "who reads knows that the log is behind");
+            assertNull(replica.get(read, 2_000).result().value(), "a read may use a later time than the last entry's");
             Result unusedToo = apply(replica, 2_000, new Get(OTHER));
             assertNull(replica.get(KEY));
             assertEquals(Status.ABSENT, apply(replica, 1_500, new Delete(KEY)).status());
@@ -62,7 +62,7 @@ class LogTimeTest {
 
     /** Otherwise the correction would expire a key that a client has made persistent. */
     @Test
-    void wallClockIsTrackedWhileTheExpiryIsUnchanged() {
+    void clockCorrectionSkipsAKeyWhoseExpiryHasChanged() {
         WallClockExpiry due = new WallClockExpiry(KEY, 9_000, 5_000);
         ExpiryTimeBase corrected = new ExpiryTimeBase(1_000, 1_000);
         Value same = Value.of(new byte[1], null, 1, 5_000, 7);
@@ -74,7 +74,7 @@ class LogTimeTest {
 
     /** There may be millions, which would not fit in memory at once. */
     @Test
-    void wallClockCorrectionsAreBatched() {
+    void expiryCorrectionsAfterAClockJumpAreBatched() {
         List<Command> records = new ArrayList<>();
         for (int i = 0; i < WallClockExpiry.BATCH_SIZE + 5; i++) {
             NamespacedKey key =

@@ -88,9 +88,9 @@ class PartialUpdatesTest {
     private Attempt<Outcome> apply(int flags, List<Command> commands) {
         byte[] entry = TransactionCodec.encode(transaction(commands));
         TransactionCodec.stamp(entry, 1, flags);
-        Attempt<Outcome> answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
+        Attempt<Outcome> response = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
         replica.commit();
-        return answer;
+        return response;
     }
 
     private static long allocated() {
@@ -108,7 +108,7 @@ class PartialUpdatesTest {
     }
 
     @Test
-    void transactionAllocatesInProportionToTheChange() {
+    void repeatedUpdatesOfALargeValueDoNotCopyItEachTime() {
         for (IntFunction<Command> loop : loops()) {
             List<Command> commands = IntStream.range(0, UPDATES).mapToObj(loop).toList();
             long before = allocated();
@@ -124,7 +124,7 @@ class PartialUpdatesTest {
     }
 
     @Test
-    void scriptHoldsEachValueOnceDespiteInterleavedReads() {
+    void scriptAlternatingUpdatesAndReadsDoesNotCopyALargeValue() {
         for (IntFunction<Command> loop : loops()) {
             TransactionDraft draft = replica.draft(1);
             long before = allocated();
@@ -139,14 +139,14 @@ class PartialUpdatesTest {
     }
 
     @Test
-    void entryWithoutTheFlagIsRefusedAsInEarlierReleases() {
+    void oldFormatEntryCountsEachUpdateInFullTowardsTheSizeLimit() {
         List<Command> commands = Collections.nCopies(200, new Append(STRING, bytes("a")));
         assertTrue(apply(0, commands).failedWith(Reason.VALUE_TOO_LONG));
         assertEquals(VALUE_BYTES, replica.get(STRING).length());
     }
 
     @Test
-    void deletedValuesStillCountBecauseRollbackKeepsThem() {
+    void valuesDeletedInATransactionStillCountTowardsItsSizeLimit() {
         List<Command> commands = new ArrayList<>();
         for (int i = 0; i < 200; i++) {
             commands.addAll(List.of(new SetRange(STRING, VALUE_BYTES, bytes("a")), new Delete(STRING)));
@@ -155,7 +155,7 @@ class PartialUpdatesTest {
     }
 
     @Test
-    void otherTransactionsInABatchSeeRealVersionsAndRollBack() {
+    void inPlaceUpdatesStayIsolatedBetweenTransactionsOfABatch() {
         try (LocalReplica single = new LocalReplica(
                 () -> Stave.open(directory.resolve("single")),
                 unused -> new CompletableFuture<>(),
@@ -177,7 +177,7 @@ class PartialUpdatesTest {
     }
 
     @Test
-    void serverWithClusterDataReusesNoVersionAfterRestart() {
+    void serverRestoredFromAClusterReusesNoVersionAfterARestart() {
         Path backup = directory.resolve("backup");
         replica.checkpoint(backup);
         long highest = 0;

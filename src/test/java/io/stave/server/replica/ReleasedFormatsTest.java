@@ -76,9 +76,9 @@ import org.junit.jupiter.api.io.TempDir;
 class ReleasedFormatsTest {
 
     private static final String ADVICE = """
-            What is written as '%s' has changed, and earlier releases have written, and read, the old bytes. Give the new
-            ones the next number of their form, keep the old ones readable, and add a line behind those that are in
-            forms.txt, which never change. Today it would be:
+            The encoding of '%s' has changed, but earlier releases write and read the old bytes. Give the new
+            encoding the next format version, keep the old one readable, and append a line to forms.txt, whose
+            existing lines must never change. The current encoding is:
             %s: %s
             """;
 
@@ -128,10 +128,10 @@ class ReleasedFormatsTest {
      *
      * @param again decodes the bytes and encodes them again
      */
-    private static void check(String name, byte[] today, UnaryOperator<byte[]> again) {
+    private static void check(String name, byte[] current, UnaryOperator<byte[]> again) {
         List<byte[]> known = RELEASED.getOrDefault(name, List.of(new byte[0]));
-        assertEquals(hex(known.get(known.size() - 1)), hex(today), () -> ADVICE.formatted(name, name, hex(today)));
-        known.forEach(bytes -> assertEquals(hex(today), hex(again.apply(bytes)), name));
+        assertEquals(hex(known.get(known.size() - 1)), hex(current), () -> ADVICE.formatted(name, name, hex(current)));
+        known.forEach(bytes -> assertEquals(hex(current), hex(again.apply(bytes)), name));
     }
 
     private static Map<String, Command> commands() {
@@ -168,7 +168,7 @@ class ReleasedFormatsTest {
         return encoded;
     }
 
-    private static byte[] entryAgain(byte[] bytes) {
+    private static byte[] reencodeEntry(byte[] bytes) {
         TransactionCodec.Stamped stamped = TransactionCodec.decode(ByteBuffer.wrap(bytes));
         assertEquals(TIME, stamped.time());
         return entry(stamped.transaction());
@@ -176,24 +176,24 @@ class ReleasedFormatsTest {
 
     /** Changing such a line to make a test pass would break upgrades and hide the breakage. */
     @Test
-    void firstReleaseFixturesNeverChange() throws Exception {
+    void formatFixturesOfTheFirstReleaseNeverChange() throws Exception {
         try (InputStream file = ReleasedFormatsTest.class.getResourceAsStream("forms.txt")) {
             assertEquals(
                     "105f01ad359e3f1cdfa18c2e65950238d2086bddf257819ccf95d2385fc94aeb",
                     hex(MessageDigest.getInstance("SHA-256").digest(file.readNBytes(2_980))),
-                    "put back the first lines of forms.txt, and add new ones at its end");
+                    "restore the first lines of forms.txt and append new ones at the end");
         }
     }
 
     @Test
-    void logEntries() {
+    void raftLogEntriesKeepTheirReleasedEncoding() {
         commands()
-                .forEach((name, command) ->
-                        check("entry " + name, entry(ServiceTransaction.of(command)), ReleasedFormatsTest::entryAgain));
+                .forEach((name, command) -> check(
+                        "entry " + name, entry(ServiceTransaction.of(command)), ReleasedFormatsTest::reencodeEntry));
         check(
                 "entry put hash",
                 entry(ServiceTransaction.of(new Put(K, Hash.of(List.of(new Field(bytes("f"), bytes("v")))), TIME))),
-                ReleasedFormatsTest::entryAgain);
+                ReleasedFormatsTest::reencodeEntry);
         Set<Class<?>> shown =
                 commands().values().stream().map(Command::getClass).collect(toSet());
         assertEquals(kinds(Command.class).collect(toSet()), shown);
@@ -204,7 +204,7 @@ class ReleasedFormatsTest {
                         List.of(new Requirement(K, Condition.ABSENT)),
                         true,
                         new Idempotency(Namespace.of("n"), bytes("id"), new byte[32]))),
-                ReleasedFormatsTest::entryAgain);
+                ReleasedFormatsTest::reencodeEntry);
     }
 
     private static Stream<Class<?>> kinds(Class<?> commands) {
@@ -214,7 +214,7 @@ class ReleasedFormatsTest {
     }
 
     @Test
-    void leaderFlags() {
+    void entryFlagsAndHintedHandOffsKeepTheirReleasedEncoding() {
         byte[] noted = entry(ServiceTransaction.of(new Get(K)));
         TransactionCodec.stamp(noted, TIME, TransactionCodec.NOTES_CONDITIONS | TransactionCodec.NOTES_TIMES);
         check("entry noted", noted, bytes -> {
@@ -235,7 +235,7 @@ class ReleasedFormatsTest {
     }
 
     @Test
-    void values() {
+    void storedValuesKeepTheirReleasedEncoding() {
         Value plain = Value.of(bytes("world"), null, TIME, Value.NEVER, 7);
         Value all = Value.of(bytes("world"), "text/plain", TIME, TIME + 1, 7);
         Value chunks = Value.of(new Chunks(9, 1L << 31), null, TIME, Value.NEVER, 7);
@@ -261,7 +261,7 @@ class ReleasedFormatsTest {
         });
     }
 
-    private static byte[] answerAgain(byte[] bytes) {
+    private static byte[] reencodeResponse(byte[] bytes) {
         try {
             return OutcomeCodec.encode(OutcomeCodec.decode(new DataInputStream(new ByteArrayInputStream(bytes))));
         } catch (IOException e) {
@@ -270,23 +270,23 @@ class ReleasedFormatsTest {
     }
 
     @Test
-    void leaderResponses() {
+    void leaderResponsesKeepTheirReleasedEncoding() {
         Value value = Value.of(bytes("v"), null, TIME, Value.NEVER, 7);
         List<Result> results =
                 List.of(Result.received(Status.DONE, value, 5, 8), Result.received(Status.ABSENT, null, 0, 0));
         check(
                 "answer",
                 OutcomeCodec.encode(Attempt.done(new Outcome(true, -1, results))),
-                ReleasedFormatsTest::answerAgain);
+                ReleasedFormatsTest::reencodeResponse);
         check(
                 "answer refusal",
                 OutcomeCodec.encode(Attempt.failed(new ServiceException(Reason.BUSY, "why"))),
-                ReleasedFormatsTest::answerAgain);
+                ReleasedFormatsTest::reencodeResponse);
     }
 
     /** Checks the store contents that entries produce, including the replica's internal records. */
     @Test
-    void replicaRecords() {
+    void replicaStoreRecordsKeepTheirReleasedEncoding() {
         Idempotency once = new Idempotency(Namespace.of("n"), bytes("id"), new byte[32]);
         ServiceTransaction add = new ServiceTransaction(List.of(new Add(K, 1)), List.of(), false, once);
         Path store = directory.resolve("today");
@@ -302,12 +302,12 @@ class ReleasedFormatsTest {
             }
             replica.commit();
         }
-        Map<String, byte[]> today = new LinkedHashMap<>();
+        Map<String, byte[]> current = new LinkedHashMap<>();
         try (Stave records = Stave.open(store);
                 Range.Cursor<Entry> all = records.range(null, null).entries()) {
-            all.forEachRemaining(record -> today.put("record " + hex(record.key()), record.value()));
+            all.forEachRemaining(record -> current.put("record " + hex(record.key()), record.value()));
         }
-        today.forEach((name, bytes) -> check(name, bytes, same -> bytes));
+        current.forEach((name, bytes) -> check(name, bytes, same -> bytes));
 
         Path old = directory.resolve("old");
         try (Stave records = Stave.open(old)) {
@@ -323,7 +323,7 @@ class ReleasedFormatsTest {
             assertEquals("1", new String(replica.get(K).bytes(), US_ASCII));
             assertEquals(2, replica.get(L).length());
             Result again = replica.apply(4, ByteBuffer.wrap(entry(add))).get().result();
-            assertEquals(1, again.number(), "it was carried out before");
+            assertEquals(1, again.number(), "the request was already executed");
             assertEquals(1, again.version());
         }
     }

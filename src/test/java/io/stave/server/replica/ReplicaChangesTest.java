@@ -115,7 +115,7 @@ class ReplicaChangesTest {
 
     /** This happens after a restart, when readers reconnect while the replica replays its log. */
     @Test
-    void batchInFlightWhenTheFirstReaderArrivesIsDelivered() {
+    void firstChangeFeedReaderGetsABatchThatWasBeingApplied() {
         AtomicReference<Runnable> meanwhile = new AtomicReference<>(() -> {});
         Function<Options, Stave> watched = options -> {
             Stave store = Stave.open(next(), options);
@@ -140,7 +140,7 @@ class ReplicaChangesTest {
 
     /** The second delete finds no key, and its hand-off record replaces that of the first. */
     @Test
-    void repeatedDeleteIsDeliveredAcrossTheDiskToMemorySwitch() {
+    void changeFeedDeliversARepeatedDeleteWhenSwitchingReplicas() {
         Random random = new Random(1);
         append(ReplicaChanges.mark());
         put(1, Value.NEVER);
@@ -163,7 +163,7 @@ class ReplicaChangesTest {
 
     /** The data is copied some time after the split, so it includes the parent's later writes. */
     @Test
-    void childDeliversItsChangesDespiteLaterParentVersions() {
+    void childShardFeedDeliversChangesDespiteLaterParentWrites() {
         Random random = new Random(1);
         Slots given = new Slots(0, Slots.of(key(1)) + 1);
         assertFalse(given.has(key(2)));
@@ -200,7 +200,7 @@ class ReplicaChangesTest {
 
     /** Otherwise the reader would keep the key's previous value. */
     @Test
-    void valueExpiringBetweenPagesIsDeliveredAsDeleted() {
+    void changeFeedReportsAKeyThatExpiresBetweenPages() {
         Random random = new Random(1);
         try (Replica replica = open(next())) {
             append(ReplicaChanges.mark());
@@ -219,7 +219,7 @@ class ReplicaChangesTest {
     }
 
     @Test
-    void snapshotChangesAreDeliveredWithoutFurtherWrites() {
+    void changeFeedDeliversChangesFromAnInstalledSnapshot() {
         Random random = new Random(1);
         Path own = next();
         Path other = next();
@@ -261,8 +261,8 @@ class ReplicaChangesTest {
             }
             for (KeyChange change : found.changes()) {
                 KeyChange before = copy.put(change.key(), change);
-                assertTrue(change.place() > reached, "it was shown before");
-                assertTrue(before == null || change.place() >= before.place(), "in the order of the log");
+                assertTrue(change.place() > reached, "a change was delivered twice");
+                assertTrue(before == null || change.place() >= before.place(), "changes must be in log order");
             }
             assertTrue(found.reached() >= reached);
             reached = found.reached();
@@ -289,12 +289,12 @@ class ReplicaChangesTest {
     }
 
     @Test
-    void readerMissesNothingWhenSwitchingReplicas() {
+    void changeFeedReaderMissesNothingWhenSwitchingReplicas() {
         int lists = 0;
         for (int seed = 0; seed < 4; seed++) {
             lists += follow(new Random(seed));
         }
-        assertTrue(lists > 4, "some were away for too long");
+        assertTrue(lists > 4, "some readers should have fallen behind and listed all keys again");
     }
 
     private int follow(Random random) {

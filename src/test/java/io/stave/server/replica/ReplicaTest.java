@@ -89,13 +89,13 @@ class ReplicaTest {
     }
 
     private static Attempt<Outcome> apply(Replica replica, long index, long time, Command command) {
-        Attempt<Outcome> answer = replica.apply(index, ByteBuffer.wrap(entry(time, ServiceTransaction.of(command))));
+        Attempt<Outcome> response = replica.apply(index, ByteBuffer.wrap(entry(time, ServiceTransaction.of(command))));
         replica.commit();
-        return answer;
+        return response;
     }
 
     @Test
-    void restoredVersionsExceedThoseWrittenAfterTheBackup() {
+    void versionsAfterARestoreExceedThoseIssuedAfterTheBackup() {
         try (Replica replica = open("replica")) {
             apply(replica, 7, 1, new Put(KEY, new byte[1]));
             replica.checkpoint(directory.resolve("backup"));
@@ -104,16 +104,18 @@ class ReplicaTest {
         Path backup = directory.resolve("backup");
         long version = 1_000_000;
         for (int i = 0; i < 2; i++) {
-            try (StandaloneService alone = StandaloneService.open(backup, Durability.OS, Map.of())) {
+            try (StandaloneService standalone = StandaloneService.open(backup, Durability.OS, Map.of())) {
                 for (int j = 0; j < 3; j++) {
-                    long next = alone.execute(ServiceTransaction.of(new Put(KEY, new byte[1])), Consistency.QUORUM)
+                    long next = standalone
+                            .execute(ServiceTransaction.of(new Put(KEY, new byte[1])), Consistency.QUORUM)
                             .join()
                             .result()
                             .version();
                     assertTrue(next > version);
                     version = next;
                 }
-                assertEquals(version, alone.get(KEY, Consistency.QUORUM).join().version());
+                assertEquals(
+                        version, standalone.get(KEY, Consistency.QUORUM).join().version());
             }
         }
         assertTrue(ReplicaState.adopt(backup) >= version);
@@ -167,10 +169,10 @@ class ReplicaTest {
             if (random.nextBoolean()) {
                 TransactionCodec.stamp(entry, index, TransactionCodec.COUNTS_VALUES_ONCE);
             }
-            Attempt<Outcome> answer = one.apply(index, ByteBuffer.wrap(entry));
+            Attempt<Outcome> response = one.apply(index, ByteBuffer.wrap(entry));
             one.commit();
             assertArrayEquals(
-                    OutcomeCodec.encode(answer),
+                    OutcomeCodec.encode(response),
                     OutcomeCodec.encode(other.apply(index, ByteBuffer.wrap(entry))),
                     "entry " + index);
             if (random.nextInt(20) == 0) {
@@ -189,7 +191,7 @@ class ReplicaTest {
     }
 
     @Test
-    void versionsAreLogIndexes() {
+    void keyVersionIsTheRaftLogIndexOfItsWrite() {
         try (Replica replica = open("one")) {
             assertEquals(
                     41,
@@ -219,37 +221,40 @@ class ReplicaTest {
 
     /** Used when the log is recovered without nodes that may have had later entries. */
     @Test
-    void raisedVersionsExceedAllEarlierOnes() {
-        long most = 1L << 40;
+    void versionsAfterAQuorumRecoveryExceedAllEarlierOnes() {
+        long epochStep = 1L << 40;
         try (Replica replica = open("one")) {
             assertEquals(41, put(replica, 41));
             apply(replica, 42, 1, new RaiseVersions(1));
-            assertEquals(most + 43, put(replica, 43));
+            assertEquals(epochStep + 43, put(replica, 43));
         }
         try (Replica replica = open("one")) {
-            assertEquals(most + 44, put(replica, 44));
+            assertEquals(epochStep + 44, put(replica, 44));
             Attempt<Outcome> again = apply(replica, 45, 1, new RaiseVersions(1));
             assertEquals(Status.NOT_DONE, again.get().result().status());
             apply(replica, 46, 1, new RaiseVersions(3));
-            assertEquals(3 * most + 47, put(replica, 47));
+            assertEquals(3 * epochStep + 47, put(replica, 47));
             replica.checkpoint(directory.resolve("backup"));
             apply(replica, 48, 1, new Command.Divide(2, new Slots(0, Slots.of(KEY) + 1), List.of("a")));
-            assertEquals(3 * most + 48, replica.offspring().get(0).version(), "another log begins behind it");
+            assertEquals(
+                    3 * epochStep + 48,
+                    replica.offspring().get(0).version(),
+                    "the child shard's versions continue from the split");
             replica.checkpoint(directory.resolve("child"));
             ReplicaState.inherit(directory.resolve("child"), replica.offspring().get(0));
         }
         try (Replica child = open("child")) {
-            assertEquals(3 * most + 49, put(child, child.applied() + 1));
+            assertEquals(3 * epochStep + 49, put(child, child.applied() + 1));
         }
         long adopted = ReplicaState.adopt(directory.resolve("backup"));
-        assertTrue(adopted >= 4 * most + 47);
+        assertTrue(adopted >= 4 * epochStep + 47);
         try (Replica other = open("backup")) {
             assertEquals(adopted + 1, put(other, adopted + 1));
         }
     }
 
     @Test
-    void readsOfOneTransactionSeeOneState() throws Exception {
+    void readsInOneTransactionSeeAConsistentSnapshot() throws Exception {
         List<Command> adds = IntStream.range(0, 250)
                 .<Command>mapToObj(number -> new Add(key(number), 1))
                 .toList();
@@ -300,7 +305,7 @@ class ReplicaTest {
     }
 
     @Test
-    void chunksAreCheckedAgainstTheQuotaOnArrival() {
+    void uploadChunksCountTowardsTheQuotaAsTheyArrive() {
         long limit = 3L * Value.CHUNK_LENGTH;
         try (Replica replica = new Replica(
                 directory.resolve("one"),
@@ -313,11 +318,11 @@ class ReplicaTest {
             assertNull(replica.checkQuota(chunk(2, 1)));
             assertEquals(Reason.QUOTA_EXCEEDED, replica.checkQuota(chunk(1, 1)).reason());
             assertNull(replica.checkQuota(ServiceTransaction.of(new Command.DropChunks(KEY, 2))));
-            assertNull(replica.checkQuota(chunk(1, 1)), "the other is given up");
+            assertNull(replica.checkQuota(chunk(1, 1)), "the other upload was aborted");
             Chunks both = new Chunks(1, 2L * Value.CHUNK_LENGTH);
             assertNull(replica.checkQuota(
                     ServiceTransaction.of(new Put(KEY, new byte[0], both, null, Value.NEVER, Condition.NONE, false))));
-            assertNull(replica.checkQuota(chunk(3, 0)), "it has arrived");
+            assertNull(replica.checkQuota(chunk(3, 0)), "the first upload was committed");
             assertNull(replica.checkQuota(chunk(3, 1)));
         }
     }
@@ -346,12 +351,12 @@ class ReplicaTest {
             apply(replica, 3, 9, new Get(KEY));
             assertEquals(Reason.QUOTA_EXCEEDED, replica.checkQuota(more(2)).reason());
             replica.recount();
-            assertNull(replica.checkQuota(more(2)), "the first has expired");
+            assertNull(replica.checkQuota(more(2)), "the first key has expired");
         }
     }
 
     @Test
-    void splitShardGetsASmallerShareOfTheQuota() {
+    void shardGetsASmallerShareOfTheQuotaAfterASplit() {
         try (Replica replica = withQuota(100)) {
             ServiceTransaction put = ServiceTransaction.of(new Put(KEY, new byte[70]));
             int half = Slots.COUNT / 2;
@@ -367,7 +372,7 @@ class ReplicaTest {
     }
 
     @Test
-    void rejectionIsAResultButCorruptionIsAnError() {
+    void applyReturnsClientErrorsButThrowsOnACorruptEntry() {
         try (Replica replica = open("one")) {
             Idempotency first = new Idempotency(Namespace.DEFAULT, new byte[1], new byte[32]);
             byte[] digest = new byte[32];
@@ -375,18 +380,18 @@ class ReplicaTest {
             Idempotency second = new Idempotency(Namespace.DEFAULT, new byte[1], digest);
             List<Command> puts = List.of(new Put(KEY, new byte[1]));
             replica.apply(1, ByteBuffer.wrap(entry(1, new ServiceTransaction(puts, List.of(), false, first))));
-            Attempt<Outcome> answer =
+            Attempt<Outcome> response =
                     replica.apply(2, ByteBuffer.wrap(entry(1, new ServiceTransaction(puts, List.of(), false, second))));
             assertEquals(
                     Reason.IDEMPOTENCY_KEY_REUSED,
-                    assertThrows(ServiceException.class, answer::get).reason());
+                    assertThrows(ServiceException.class, response::get).reason());
             assertThrows(ServiceException.class, () -> replica.apply(3, ByteBuffer.wrap(new byte[] {99})));
         }
     }
 
     /** Other replicas can read it, so continuing would make them diverge. */
     @Test
-    void replicaStopsAtAnUnreadableValue() {
+    void applyingAnEntryToAnUndecodableValueThrows() {
         try (Replica replica = open("one")) {
             apply(replica, 1, 1, new Put(KEY, new byte[1]));
         }
@@ -400,7 +405,7 @@ class ReplicaTest {
 
     /** Replicas commit at different entries, and a store's clock advances only on commit. */
     @Test
-    void expiredLockIsFreeRegardlessOfBatchBoundaries() {
+    void expiredLockCanBeAcquiredRegardlessOfBatchBoundaries() {
         for (boolean together : new boolean[] {false, true}) {
             try (Replica replica = open("together " + together)) {
                 Put lock = new Put(KEY, new byte[1], null, 5, Condition.NONE, false);
@@ -416,7 +421,7 @@ class ReplicaTest {
 
     /** Otherwise a key could end up with an unreadable value, or lose its current one. */
     @Test
-    void chunksAreKeptWhileAKeyMayReferenceThem() {
+    void chunksOfALargeValueAreKeptWhileAKeyMayReferenceThem() {
         Put naming = new Put(KEY, new byte[0], new Chunks(5, 4), null, Value.NEVER, Condition.NONE, false);
         try (Replica replica = open("one")) {
             apply(replica, 1, 1, new AddChunk(KEY, 5, 0, new byte[4]));
@@ -438,24 +443,24 @@ class ReplicaTest {
 
     /** If the store could not apply it, every replica would be stuck at that entry. */
     @Test
-    void transactionLargerThanABatchIsRejected() {
+    void transactionExceedingTheStoreBatchLimitIsRejected() {
         try (Replica replica = open("one")) {
             String type = "t".repeat(255);
             apply(replica, 1, 1, new Put(KEY, new byte[1], type, Value.NEVER, Condition.NONE, false));
             List<Command> changes = Collections.nCopies(250_000, new SetExpiry(KEY, 9, SetExpiry.When.ALWAYS));
-            Attempt<Outcome> answer = replica.apply(
+            Attempt<Outcome> response = replica.apply(
                     2, ByteBuffer.wrap(entry(2, new ServiceTransaction(changes, List.of(), false, null))));
             replica.commit();
             assertEquals(
                     Reason.VALUE_TOO_LONG,
-                    assertThrows(ServiceException.class, answer::get).reason());
+                    assertThrows(ServiceException.class, response::get).reason());
             assertEquals(2, replica.applied());
-            assertEquals(Value.NEVER, replica.get(KEY).expiry(), "nothing of it was done");
+            assertEquals(Value.NEVER, replica.get(KEY).expiry(), "no command should have been applied");
         }
     }
 
     @Test
-    void deletesOfMaximumLengthKeysFitInLogEntries() {
+    void clearingMaximumLengthKeysStaysWithinTheLogEntrySizeLimit() {
         List<Integer> entries = new ArrayList<>();
         TransactionLog log = deletes -> {
             entries.add(TransactionCodec.encode(deletes).length);
@@ -474,9 +479,9 @@ class ReplicaTest {
 
     /** If workers waited for each other, the pool could deadlock. */
     @Test
-    void workerReadsAChunkWithoutAnotherWorker() {
+    void readingAChunkDoesNotNeedASecondWorkerThread() {
         Executor busy = task -> {
-            throw new AssertionError("all workers wait");
+            throw new AssertionError("all workers are busy");
         };
         try (Replica replica = new Replica(directory.resolve("one"), unused -> new CompletableFuture<>(), busy)) {
             apply(replica, 1, 1, new AddChunk(KEY, 5, 0, new byte[] {1, 2, 3, 4}));
@@ -489,18 +494,18 @@ class ReplicaTest {
     void responseEncodingRoundTrips() throws IOException {
         try (Replica replica = open("one")) {
             apply(replica, 1, 1, new Put(KEY, "v".getBytes(US_ASCII), "text/plain", 99, Condition.NONE, false));
-            Attempt<Outcome> answer = apply(replica, 2, 1, new Delete(KEY, Condition.NONE, true));
-            byte[] encoded = OutcomeCodec.encode(answer);
+            Attempt<Outcome> response = apply(replica, 2, 1, new Delete(KEY, Condition.NONE, true));
+            byte[] encoded = OutcomeCodec.encode(response);
             Result result = OutcomeCodec.decode(new DataInputStream(new ByteArrayInputStream(encoded)))
                     .get()
                     .result();
             assertEquals(2, result.version());
             assertEquals(1, result.value().version());
             assertEquals("text/plain", result.value().contentType());
-            Attempt<Outcome> refusal = Attempt.failed(new ServiceException(Reason.BUSY, "why"));
+            Attempt<Outcome> error = Attempt.failed(new ServiceException(Reason.BUSY, "why"));
             ServiceException refused = assertThrows(
                     ServiceException.class,
-                    OutcomeCodec.decode(new DataInputStream(new ByteArrayInputStream(OutcomeCodec.encode(refusal))))
+                    OutcomeCodec.decode(new DataInputStream(new ByteArrayInputStream(OutcomeCodec.encode(error))))
                             ::get);
             assertEquals(Reason.BUSY, refused.reason());
             assertEquals("why", refused.getMessage());
@@ -513,7 +518,7 @@ class ReplicaTest {
 
     /** Otherwise a write acknowledged here would be lost, and a read would return stale data. */
     @Test
-    void splitHandsAllMovedKeysToTheChild() {
+    void splitTransfersMovedKeysAndTheParentStopsServingThem() {
         NamespacedKey stays = IntStream.range(1, 100)
                 .mapToObj(ReplicaTest::key)
                 .filter(key -> Slots.of(key) > Slots.of(KEY))
@@ -545,11 +550,11 @@ class ReplicaTest {
             replica.deleteForeign(() -> {});
             replica.checkpoint(child);
             ReplicaState.inherit(child, replica.offspring().get(0));
-            assertEquals(Status.DONE, status(replica, 6, divide), "whoever asks again goes on");
+            assertEquals(Status.DONE, status(replica, 6, divide), "a repeated split is idempotent");
             assertEquals(Status.NOT_DONE, status(replica, 7, new Divide(3, Slots.ALL, List.of("a"))));
             apply(replica, 8, 1, new Delete(ChildShard.key(2)));
             replica.deleteForeign(() -> {});
-            assertEquals(4, replica.readChunk(chunk(6), 0, 4).length, "it is being uploaded");
+            assertEquals(4, replica.readChunk(chunk(6), 0, 4).length, "the chunk belongs to an upload in progress");
             assertThrows(ServiceException.class, () -> replica.readChunk(chunk(5), 0, 4));
         }
         try (Replica next = open("child")) {
@@ -559,7 +564,7 @@ class ReplicaTest {
     }
 
     @Test
-    void longMovedKeysAreDeletedInSmallBatches() {
+    void longKeysMovedByASplitAreDeletedInSizeLimitedBatches() {
         try (Replica replica = open("one")) {
             for (int i = 1; i <= 100; i++) {
                 byte[] key = new byte[NamespacedKey.MAX_LENGTH];

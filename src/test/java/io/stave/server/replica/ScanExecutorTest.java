@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class ScanExecutorTest {
 
     @Test
-    void manyScansUseTwoWorkersAndAllComplete() {
+    void concurrentScansShareTwoWorkersAndAllComplete() {
         List<Runnable> workers = new ArrayList<>();
         List<Integer> done = new ArrayList<>();
         ScanExecutor scans = new ScanExecutor(workers::add);

@@ -61,7 +61,7 @@ class ShardMergerTest {
         }
     }
 
-    private Path united(Path shard) {
+    private Path merged(Path shard) {
         Path all = directory.resolve("all");
         ShardMerger.add(shard, true, all, added -> {});
         return all;
@@ -72,7 +72,7 @@ class ShardMergerTest {
     }
 
     @Test
-    void scriptsAndKeyspaceEventsComeFromTheHomeShardOnly() {
+    void mergingShardsTakesClusterWideSettingsFromTheMetadataShard() {
         NamespacedKey scripts = NamespacedKey.clusterRecord("scripts");
         NamespacedKey events = NamespacedKey.clusterRecord("notify-keyspace-events");
         NamespacedKey removed = NamespacedKey.clusterRecord("removed/a");
@@ -91,17 +91,17 @@ class ShardMergerTest {
 
     /** The nodes' clocks were fast. */
     @Test
-    void expiredKeysDoNotReappear() {
+    void mergingShardsDoesNotReviveExpiredKeys() {
         long now = System.currentTimeMillis();
-        Path all = united(replica(now, put(now + HOUR), new Put(OTHER, new byte[1])));
+        Path all = merged(replica(now, put(now + HOUR), new Put(OTHER, new byte[1])));
         assertNull(get(all, KEY));
         assertNotNull(get(all, OTHER));
     }
 
     /** A client may hold a lock with a version that only one of the shards has reached. */
     @Test
-    void newVersionsExceedThoseOfAllShards() {
-        Path all = united(replica(HOUR, put(Value.NEVER), put(Value.NEVER), put(Value.NEVER)));
+    void mergedStoreContinuesFromTheHighestVersionOfAllShards() {
+        Path all = merged(replica(HOUR, put(Value.NEVER), put(Value.NEVER), put(Value.NEVER)));
         Path newer = directory.resolve("newer");
         try (Replica replica = new Replica(newer, unused -> new CompletableFuture<>(), Runnable::run)) {
             replica.skipTo(1);
@@ -114,14 +114,14 @@ class ShardMergerTest {
 
     /** They belong to another shard, which may have deleted them since. */
     @Test
-    void keysMovedByASplitAreNotTakenFromTheParent() {
+    void mergingShardsIgnoresKeysThatMovedAwayInASplit() {
         Slots given = new Slots(0, Slots.of(KEY) + 1);
-        assertNull(get(united(replica(HOUR, put(Value.NEVER), new Divide(2, given, List.of("a")))), KEY));
+        assertNull(get(merged(replica(HOUR, put(Value.NEVER), new Divide(2, given, List.of("a")))), KEY));
     }
 
     /** Log time was behind the wall clock. */
     @Test
-    void keysKeepTheirRemainingTtl() {
+    void clusterDataOpenedStandaloneKeepsTheRemainingTtls() {
         long now = System.currentTimeMillis();
         byte[] behind = ByteBuffer.allocate(Long.BYTES).putLong(2 * HOUR).array();
         Value value = get(replica(now, put(now + 9 * HOUR), new Put(ExpiryTimeBase.BEHIND, behind)), KEY);
@@ -131,7 +131,7 @@ class ShardMergerTest {
 
     /** By the wall clock they expired long ago, so the store would have dropped them on open. */
     @Test
-    void keysSurviveIfTheLogTimeWasFarBehind() {
+    void clusterDataOpenedStandaloneKeepsKeysIfLogTimeLaggedFarBehind() {
         long now = System.currentTimeMillis();
         byte[] behind = ByteBuffer.allocate(Long.BYTES).putLong(10 * HOUR).array();
         Value value = get(replica(now - 10 * HOUR, put(now - 7 * HOUR), new Put(ExpiryTimeBase.BEHIND, behind)), KEY);

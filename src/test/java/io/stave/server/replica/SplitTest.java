@@ -60,9 +60,9 @@ class SplitTest {
         byte[] entry = TransactionCodec.encode(
                 ServiceTransaction.of(command).at(replica.state().times(NOW)));
         TransactionCodec.stamp(entry, NOW);
-        Attempt<Outcome> answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
+        Attempt<Outcome> response = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
         replica.commit();
-        return answer.get().result();
+        return response.get().result();
     }
 
     private static void tick(Replica replica, long time) {
@@ -87,7 +87,7 @@ class SplitTest {
     }
 
     @Test
-    void recoveryThatLosesASplitExceedsTheChildsVersions() {
+    void versionsAfterARecoveryExceedThoseOfALostChildShard() {
         try (Replica parent = open("parent");
                 Replica survivor = open("survivor")) {
             long before = write(parent, 1);
@@ -103,7 +103,7 @@ class SplitTest {
     }
 
     @Test
-    void childInheritsTheWallClockOffset() {
+    void childShardInheritsTheWallClockOffset() {
         try (Replica parent = open("parent")) {
             apply(parent, behind(-2 * HOUR));
             long soon = parent.state().timeOfDay(NOW) + HOUR;
@@ -112,14 +112,14 @@ class SplitTest {
             try (Replica child = child(parent, "child")) {
                 long shown = child.get(KEY).expiry();
                 apply(child, new SetExpiry(KEY, soon + 1, SetExpiry.When.ALWAYS));
-                assertNotNull(child.get(KEY), "it has an hour to live");
+                assertNotNull(child.get(KEY), "the key has an hour left to live");
                 assertEquals(soon, shown);
             }
         }
     }
 
     @Test
-    void childReplicasStartEqualDespiteLaterParentChanges() {
+    void childShardReplicasStartIdenticalDespiteLaterParentWrites() {
         try (Replica parent = open("parent")) {
             apply(parent, behind(HOUR));
             write(parent, 1);
@@ -137,7 +137,7 @@ class SplitTest {
 
     /** Members on that release create their replicas from the same entry, and all replicas must be equal. */
     @Test
-    void firstReleaseSplitInheritsNothing() {
+    void splitInTheOldFormatCopiesNoClockOrEpochToTheChildShard() {
         try (Replica parent = open("parent")) {
             apply(parent, behind(HOUR));
             write(parent, 1);
@@ -154,14 +154,14 @@ class SplitTest {
     }
 
     @Test
-    void lateReplicaHasAKeyWhoseExpiryTheChildExtended() {
+    void lateChildReplicaStillHasAKeyThatExpiredInTheParent() {
         try (Replica parent = open("parent")) {
             apply(parent, new Put(KEY, new byte[1], null, NOW + 1_000, Condition.NONE, false));
             apply(parent, DIVIDE);
             try (Replica early = child(parent, "early")) {
                 tick(parent, NOW + 2_000);
                 try (Replica unmerged = child(parent, "unmerged")) {
-                    assertEquals(early.digest(), unmerged.digest(), "expiry alone loses nothing");
+                    assertEquals(early.digest(), unmerged.digest(), "the expired key is still on disk before a merge");
                 }
                 var unusedReport = parent.store().merge();
                 try (Replica late = child(parent, "late")) {
@@ -175,7 +175,7 @@ class SplitTest {
     }
 
     @Test
-    void uncreatedReplicaDoesNotPinExpiredKeysForever() {
+    void pendingSplitDoesNotRetainExpiredKeysForever() {
         try (Replica parent = open("parent")) {
             apply(parent, new Put(KEY, new byte[1], null, NOW + 1_000, Condition.NONE, false));
             apply(parent, DIVIDE);
@@ -188,7 +188,7 @@ class SplitTest {
     }
 
     @Test
-    void parentKeepsExpiredKeysAcrossRestartsUntilSplitEnds() {
+    void parentShardRetainsExpiredKeysAcrossRestartsUntilTheSplitEnds() {
         try (Replica parent = open("parent")) {
             apply(parent, new Put(KEY, new byte[1], null, NOW + 1_000, Condition.NONE, false));
             apply(parent, DIVIDE);
@@ -196,7 +196,7 @@ class SplitTest {
         }
         try (Replica parent = open("parent")) {
             var unusedReport = parent.store().merge();
-            assertNull(parent.store().get(KEY.stored()), "readers of the parent do not see what is kept");
+            assertNull(parent.store().get(KEY.stored()), "retained keys are invisible to readers of the parent");
             try (Replica late = child(parent, "late")) {
                 assertNotNull(late.get(KEY));
             }
@@ -206,7 +206,7 @@ class SplitTest {
             var unusedCopy = parent.checkpoint(directory.resolve("copy"));
             ReplicaState.inherit(directory.resolve("copy"), made);
             try (Replica copy = open("copy")) {
-                assertNull(copy.get(KEY), "merges drop the key again");
+                assertNull(copy.get(KEY), "a merge should drop the key once the split has ended");
             }
         }
     }

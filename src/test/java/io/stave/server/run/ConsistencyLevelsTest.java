@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ConsistencyLevelsTest {
 
     /** The calls that the service received, such as {@code get ONE}. */
-    private static final BlockingQueue<String> ASKED = new LinkedBlockingQueue<>();
+    private static final BlockingQueue<String> CALLS = new LinkedBlockingQueue<>();
 
     private static final String LEVEL = "X-Consistency-Level";
 
@@ -42,18 +42,19 @@ class ConsistencyLevelsTest {
         KeyValueService cluster = (KeyValueService) Proxy.newProxyInstance(
                 KeyValueService.class.getClassLoader(),
                 new Class<?>[] {KeyValueService.class},
-                ConsistencyLevelsTest::answer);
+                ConsistencyLevelsTest::intercept);
         server = new FrontEnds(cluster, new AccessControl(directory));
     }
 
-    private static Object answer(Object proxy, java.lang.reflect.Method method, Object[] arguments) throws Throwable {
+    private static Object intercept(Object proxy, java.lang.reflect.Method method, Object[] arguments)
+            throws Throwable {
         if (method.getName().equals("replicas") && method.getReturnType() == CompletableFuture.class) {
-            ASKED.add("replicas " + Arrays.toString(arguments));
+            CALLS.add("replicas " + Arrays.toString(arguments));
             return CompletableFuture.completedFuture(3);
         }
         boolean isRequest = method.getReturnType() == CompletableFuture.class && arguments != null;
         if (isRequest && arguments[arguments.length - 1] instanceof Consistency level) {
-            ASKED.add(method.getName() + " " + level);
+            CALLS.add(method.getName() + " " + level);
         }
         return method.invoke(store, arguments);
     }
@@ -65,51 +66,51 @@ class ConsistencyLevelsTest {
     }
 
     @BeforeEach
-    void forget() {
-        ASKED.clear();
+    void clearCalls() {
+        CALLS.clear();
     }
 
-    private static void assertAsked(String... wanted) {
-        assertEquals(List.of(wanted), List.copyOf(ASKED));
-        ASKED.clear();
+    private static void assertCalls(String... wanted) {
+        assertEquals(List.of(wanted), List.copyOf(CALLS));
+        CALLS.clear();
     }
 
     @Test
-    void httpRequestSetsTheConsistencyLevel() {
+    void httpHeaderSetsTheConsistencyLevel() {
         for (Consistency level : Consistency.values()) {
             String name = level.name().toLowerCase(java.util.Locale.ROOT);
             assertEquals(200, server.http("PUT", "/kv/a", "1", LEVEL, name).statusCode());
-            assertAsked("execute " + level);
+            assertCalls("execute " + level);
             assertEquals(200, server.http("GET", "/kv/a", "", LEVEL, name).statusCode());
-            assertAsked("get " + level);
+            assertCalls("get " + level);
             assertEquals(
                     200, server.http("GET", "/api/v1/keys", "", LEVEL, name).statusCode());
-            assertAsked("list " + level);
+            assertCalls("list " + level);
             String batch = "[{\"op\":\"put\",\"key\":\"a\",\"value\":\"1\"}]";
             assertEquals(
                     200,
                     server.http("POST", "/api/v1/batch", batch, LEVEL, name).statusCode());
-            assertAsked("execute " + level);
+            assertCalls("execute " + level);
             assertEquals(200, server.http("DELETE", "/kv/a", "", LEVEL, name).statusCode());
-            assertAsked("execute " + level);
+            assertCalls("execute " + level);
         }
         assertEquals(200, server.http("PUT", "/kv/a", "1").statusCode());
-        assertAsked("execute QUORUM");
+        assertCalls("execute QUORUM");
         assertEquals(400, server.http("PUT", "/kv/a", "1", LEVEL, "two").statusCode());
-        assertAsked();
+        assertCalls();
     }
 
     @Test
-    void readonlyAndReadwriteSwitchTheReadLevel() throws IOException {
+    void readonlyAndReadwriteCommandsSwitchTheReadConsistency() throws IOException {
         server.redis("GET none", "READONLY", "GET none", "DBSIZE", "READWRITE", "GET none");
-        assertAsked("get QUORUM", "get ONE", "count ONE", "get QUORUM");
+        assertCalls("get QUORUM", "get ONE", "count ONE", "get QUORUM");
         server.redis("GET none");
-        assertAsked("get QUORUM");
+        assertCalls("get QUORUM");
     }
 
     @Test
-    void waitReturnsTheNumberOfReplicas() throws IOException {
+    void waitCommandReturnsTheNumberOfAcknowledgingReplicas() throws IOException {
         assertEquals(List.of("+OK", ":2"), server.redis("SET a 1", "WAIT 5 70"));
-        assertEquals("replicas [6, 70]", List.copyOf(ASKED).get(1));
+        assertEquals("replicas [6, 70]", List.copyOf(CALLS).get(1));
     }
 }

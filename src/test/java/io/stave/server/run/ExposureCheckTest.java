@@ -37,7 +37,7 @@ class ExposureCheckTest {
     }
 
     @Test
-    void revokingTheLastTokenDoesNotOpenTheServer() throws IOException {
+    void revokingTheLastTokenKeepsAuthRequiredOnAPublicAddress() throws IOException {
         AccessControl server = new AccessControl(directory);
         String unused = server.create(new Grant("last", Right.READ, null));
         ExposureCheck.check(settings("0.0.0.0", true), server);
@@ -48,7 +48,7 @@ class ExposureCheckTest {
 
     /** With --insecure, no token is needed at startup. The first token turns on authentication permanently. */
     @Test
-    void serverStaysClosedOnceItHasHadAToken() throws IOException {
+    void publicServerRequiresAuthOnceATokenHasEverExisted() throws IOException {
         AccessControl server = new AccessControl(directory);
         ExposureCheck.check(settings("0.0.0.0", true), server);
         server.anonymous().check(Right.READ, null);
@@ -56,7 +56,7 @@ class ExposureCheckTest {
         String unused = command.create(new Grant("first", Right.READ, null));
         assertTrue(command.delete("first"));
         server.refresh();
-        assertThrows(AccessException.class, server::anonymous, "it has never seen the token itself");
+        assertThrows(AccessException.class, server::anonymous, "even though the server never loaded the token");
         AccessControl restarted = new AccessControl(directory);
         ExposureCheck.check(settings("0.0.0.0", true), restarted);
         assertThrows(AccessException.class, restarted::anonymous);
@@ -66,11 +66,11 @@ class ExposureCheckTest {
     }
 
     @Test
-    void joinedNodeIsOpenOnlyIfExplicitlyAllowed() throws IOException {
+    void joinedNodeAllowsAnonymousAccessOnlyWithTheInsecureFlag() throws IOException {
         AccessControl node = new AccessControl(directory);
         node.setJoining(true);
         ExposureCheck.check(settings("0.0.0.0", true), node);
-        assertFalse(node.isOpen(), "there may be tokens");
+        assertFalse(node.isOpen(), "the cluster may have tokens");
         node.setJoining(false);
         assertTrue(node.isOpen());
         node.setJoining(true);

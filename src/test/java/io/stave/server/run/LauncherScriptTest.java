@@ -14,7 +14,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The JVM flags that the {@code stave} script passes, shown by a {@code java} that prints its arguments. */
+/** Tests the JVM flags that the {@code stave} script passes, using a fake {@code java} that prints its arguments. */
 @EnabledOnOs({OS.LINUX, OS.MAC})
 class LauncherScriptTest {
 
@@ -44,7 +44,7 @@ class LauncherScriptTest {
     }
 
     @Test
-    void unsafeWarningsAreOffUnlessTheUserChoosesAMode() throws Exception {
+    void launcherSilencesUnsafeWarningsUnlessTheUserSetsAMode() throws Exception {
         assertTrue(javaArguments("").contains(ALLOW_UNSAFE));
         assertFalse(javaArguments("--sun-misc-unsafe-memory-access=debug").contains(ALLOW_UNSAFE));
     }

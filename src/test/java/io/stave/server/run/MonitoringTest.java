@@ -88,12 +88,12 @@ class MonitoringTest {
     /** The server's metrics: each name with its labels, and its value. */
     private static final Map<String, String> METRICS = new TreeMap<>();
 
-    private static String alarms;
+    private static String alerts;
     private static List<String> queries;
 
     @BeforeAll
-    static void askAServer() throws Exception {
-        alarms = Files.readString(MONITORING.resolve("alarms.yml"));
+    static void scrapeServer() throws Exception {
+        alerts = Files.readString(MONITORING.resolve("alarms.yml"));
         queries = queries(new JsonObject(Files.readString(MONITORING.resolve("dashboard.json"))));
         for (String file : List.of("first.pem", "first.key")) {
             try (InputStream in = MonitoringTest.class.getResourceAsStream(file)) {
@@ -119,14 +119,14 @@ class MonitoringTest {
             HttpRequest get = HttpRequest.newBuilder(base.resolve("/metrics")).build();
             while (!METRICS.containsKey("stave_backup_age_seconds")
                     || METRICS.get("stave_backup_age_seconds").matches("NaN|.Inf")) {
-                Matcher figure = METRIC_LINE.matcher(
+                Matcher metric = METRIC_LINE.matcher(
                         client.send(get, BodyHandlers.ofString()).body());
-                while (figure.find()) {
-                    if (OTHER_COMMAND.matcher(figure.group()).find()) {
+                while (metric.find()) {
+                    if (OTHER_COMMAND.matcher(metric.group()).find()) {
                         continue;
                     }
-                    String labels = figure.group(3) == null ? "" : figure.group(3);
-                    METRICS.put(figure.group(1) + (labels.isEmpty() ? "" : "{" + labels + "}"), figure.group(4));
+                    String labels = metric.group(3) == null ? "" : metric.group(3);
+                    METRICS.put(metric.group(1) + (labels.isEmpty() ? "" : "{" + labels + "}"), metric.group(4));
                 }
             }
         }
@@ -143,31 +143,31 @@ class MonitoringTest {
     }
 
     @Test
-    void everyQueriedMetricExists() {
+    void everyMetricUsedByAlertsAndTheDashboardExists() {
         Set<String> names = METRICS.keySet().stream()
                 .map(series -> series.replaceFirst("\\{.*", ""))
                 .collect(Collectors.toCollection(TreeSet::new));
-        Set<String> asked = new TreeSet<>();
-        Matcher name = NAME.matcher(alarms + queries);
+        Set<String> queried = new TreeSet<>();
+        Matcher name = NAME.matcher(alerts + queries);
         while (name.find()) {
-            asked.add(name.group());
+            queried.add(name.group());
         }
-        assertTrue(asked.size() > 30, "only " + asked);
-        asked.removeAll(names);
-        assertEquals(Set.of(), asked);
+        assertTrue(queried.size() > 30, "only " + queried);
+        queried.removeAll(names);
+        assertEquals(Set.of(), queried);
     }
 
     @Test
     void eachFaultFiresOnlyItsOwnAlert() throws Exception {
         Set<String> all = new TreeSet<>();
-        Matcher alarm = ALERT.matcher(alarms);
-        while (alarm.find()) {
-            all.add(alarm.group(1));
+        Matcher alert = ALERT.matcher(alerts);
+        while (alert.find()) {
+            all.add(alert.group(1));
         }
         assertEquals(all, new TreeSet<>(FAULTS.keySet()));
 
         StringBuilder tests = new StringBuilder(test("none", Map.of(), List.of()));
-        FAULTS.forEach((which, trouble) -> tests.append(test(which, trouble, List.of())));
+        FAULTS.forEach((which, fault) -> tests.append(test(which, fault, List.of())));
         for (String never : List.of("NaN", "Inf")) {
             tests.append(test("StaveBackupLate", Map.of("stave_backup_age_seconds", never), List.of()));
         }
@@ -183,7 +183,7 @@ class MonitoringTest {
     }
 
     @Test
-    void prometheusAcceptsTheConfiguration() throws Exception {
+    void promtoolAcceptsThePackagedPrometheusConfig() throws Exception {
         for (String file : List.of("prometheus.yml", "alarms.yml")) {
             Files.copy(MONITORING.resolve(file), directory.resolve(file));
         }
@@ -193,13 +193,13 @@ class MonitoringTest {
     }
 
     /** One promtool test: which alert fires after a few hours, and whether the queries return data. */
-    private static String test(String alarm, Map<String, String> trouble, List<String> found) {
+    private static String test(String alert, Map<String, String> fault, List<String> found) {
         StringBuilder text = new StringBuilder("  - interval: " + MINUTES_BETWEEN + "m\n    input_series:\n");
         Map<String, String> series = new TreeMap<>(METRICS);
         series.put("up", "1");
         series.put("stave_cluster_compared_seconds", String.valueOf(HOURS * 3600));
         series.forEach((name, value) -> {
-            String changed = trouble.getOrDefault(name.replaceFirst("\\{.*", ""), value);
+            String changed = fault.getOrDefault(name.replaceFirst("\\{.*", ""), value);
             String labels = "job=\"stave\",instance=\"one\"";
             String labelled = name.contains("{") ? name.replace("}", "," + labels + "}") : name + "{" + labels + "}";
             text.append("      - {series: '" + labelled + "', values: '" + samples(changed) + "'}\n");
@@ -207,7 +207,7 @@ class MonitoringTest {
         text.append("    promql_expr_test:\n");
         text.append(expected(
                 "count by (alertname) (ALERTS{alertstate=\"firing\"})",
-                alarm.equals("none") ? "" : "{labels: '{alertname=\"" + alarm + "\"}', value: 1}"));
+                alert.equals("none") ? "" : "{labels: '{alertname=\"" + alert + "\"}', value: 1}"));
         for (String query : found) {
             String filled = query.replace("$__rate_interval", "15m")
                     .replace("$instance", ".*")
@@ -229,13 +229,13 @@ class MonitoringTest {
     }
 
     private static void promtool(String command, String what, Path file) throws IOException, InterruptedException {
-        boolean isThere = List.of(System.getenv("PATH").split(File.pathSeparator)).stream()
+        boolean isInstalled = List.of(System.getenv("PATH").split(File.pathSeparator)).stream()
                 .anyMatch(path -> Files.isExecutable(Path.of(path, "promtool")));
-        assumeTrue(isThere, "SKIPPED: promtool is not installed; Debian has it in the package prometheus");
+        assumeTrue(isInstalled, "SKIPPED: promtool is not installed; Debian has it in the package prometheus");
         Process process = new ProcessBuilder("promtool", command, what, file.toString())
                 .redirectErrorStream(true)
                 .start();
-        String said = new String(process.getInputStream().readAllBytes(), UTF_8);
-        assertEquals(0, process.waitFor(), said);
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertEquals(0, process.waitFor(), output);
     }
 }

@@ -59,14 +59,14 @@ class PressureTest {
                 FrontEnds server = new FrontEnds(store, new AccessControl(directory))) {
             String value = "x".repeat(2_000);
             int count = 0;
-            HttpResponse<String> answer = server.http("PUT", "/kv/0", value);
-            while (answer.statusCode() == 200) {
+            HttpResponse<String> response = server.http("PUT", "/kv/0", value);
+            while (response.statusCode() == 200) {
                 count++;
-                answer = server.http("PUT", "/kv/" + count, value);
+                response = server.http("PUT", "/kv/" + count, value);
             }
             assertTrue(count > 20, "only " + count);
-            assertEquals(507, answer.statusCode(), answer.body());
-            assertTrue(answer.body().startsWith("{\"error\":\"DISK_FULL\""), answer.body());
+            assertEquals(507, response.statusCode(), response.body());
+            assertTrue(response.body().startsWith("{\"error\":\"DISK_FULL\""), response.body());
             assertEquals(404, server.http("GET", "/kv/" + count, "").statusCode());
             String reply = "+OK"; // some space may have been freed
             for (int i = 0; reply.equals("+OK"); i++) {
@@ -102,7 +102,7 @@ class PressureTest {
 
     /** Otherwise they would exhaust the memory that all clients share. */
     @Test
-    void pendingWritesAreBounded() throws Exception {
+    void writesAreRejectedAsBusyWhenTheWriteQueueIsFull() throws Exception {
         CountDownLatch go = new CountDownLatch(1);
         try (StandaloneService store = TestServices.store(() -> blocked(go));
                 AutoCloseable unused = go::countDown) {
@@ -112,7 +112,7 @@ class PressureTest {
             CompletableFuture<Outcome> last = store.execute(put, Consistency.QUORUM);
             while (!last.isCompletedExceptionally()) {
                 taken.add(last);
-                assertTrue(taken.size() < 2 * (MAX_PENDING_BYTES >> 20), "there is no limit");
+                assertTrue(taken.size() < 2 * (MAX_PENDING_BYTES >> 20), "the write queue is unbounded");
                 last = store.execute(put, Consistency.QUORUM);
             }
             assertEquals(Reason.BUSY, reason(last));
@@ -123,7 +123,7 @@ class PressureTest {
     }
 
     @Test
-    void rejectedChunkedValueIsNotReportedAsTooLong() throws IOException {
+    void largeSetOnAStoppedNodeReportsTheRealErrorNotTooLong() throws IOException {
         try (StandaloneService store = TestServices.store(this::open)) {
             KeyValueService stopped = (KeyValueService) Proxy.newProxyInstance(
                     getClass().getClassLoader(), new Class<?>[] {KeyValueService.class}, (proxy, method, arguments) -> {
@@ -142,7 +142,7 @@ class PressureTest {
 
     /** Otherwise a client could exhaust memory by repeatedly sending writes and disconnecting. */
     @Test
-    void pendingWritesCountAfterTheirClientDisconnects() throws Exception {
+    void pendingWritesStayChargedToMemoryAfterTheClientDisconnects() throws Exception {
         int length = 100_000;
         CountDownLatch go = new CountDownLatch(1);
         try (StandaloneService store = TestServices.store(() -> blocked(go));
@@ -172,7 +172,7 @@ class PressureTest {
 
     /** The first message waits for a client with a zero flow-control window, and the rest queue behind it. */
     @Test
-    void messagesQueuedBehindAnUnreadResponseAreCounted() throws Exception {
+    void grpcMessagesQueuedBehindAnUnreadResponseAreChargedToMemory() throws Exception {
         String preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\6\4\0\0\0\0\0\0\4\0\0\0\0";
         String path = "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo";
         String head = "\203\206\4" + (char) path.length() + path + "\1\11localhost\17\20\20application/grpc";
@@ -196,6 +196,6 @@ class PressureTest {
         } catch (CompletionException e) {
             return ((ServiceException) e.getCause()).reason();
         }
-        throw new AssertionError("it was taken");
+        throw new AssertionError("the write was accepted");
     }
 }

@@ -135,9 +135,9 @@ class RightsTest {
     /** The list of slow requests includes the client's address. */
     @Test
     void readTokenCannotSeeOtherClients() {
-        HttpResponse<String> figures = server.http("GET", "/api/v1/live", "", "Authorization", "Bearer " + reader);
-        assertEquals(200, figures.statusCode());
-        assertFalse(figures.body().contains("slow_requests"), figures.body());
+        HttpResponse<String> metrics = server.http("GET", "/api/v1/live", "", "Authorization", "Bearer " + reader);
+        assertEquals(200, metrics.statusCode());
+        assertFalse(metrics.body().contains("slow_requests"), metrics.body());
     }
 
     @Test
@@ -165,8 +165,8 @@ class RightsTest {
         }
         assertEquals(403, http(shop, "GET", "/kv/a", ""));
         assertEquals(403, http(shop, "GET", "/api/v1/keys", ""));
-        for (String figures : List.of("/api/v1/status", "/api/v1/live", "/metrics")) {
-            assertEquals(403, http(shop, "GET", figures, ""), figures);
+        for (String metrics : List.of("/api/v1/status", "/api/v1/live", "/metrics")) {
+            assertEquals(403, http(shop, "GET", metrics, ""), metrics);
         }
         assertEquals(403, http(shop, "POST", "/api/v1/checkpoint", ""));
         assertEquals(200, http(shop, "GET", "/api/v1/keys?namespace=shop", ""));
@@ -174,12 +174,12 @@ class RightsTest {
 
     /** Applications pool connections and reset them between uses. */
     @Test
-    void resetClearsAuthentication() throws IOException {
+    void resetCommandClearsAuthentication() throws IOException {
         assertTrue(redis(writer, "RESET", "GET a").startsWith("-NOAUTH "));
     }
 
     @Test
-    void unauthenticatedClientsLearnNothing() throws IOException {
+    void unauthenticatedRequestsAreRejectedOnBothProtocols() throws IOException {
         for (List<String> commands : List.of(CHANGES, READS, List.of("INFO", "CLIENT LIST", "MULTI", "COMMAND"))) {
             for (String command : commands) {
                 String reply = server.redis(command).get(0);

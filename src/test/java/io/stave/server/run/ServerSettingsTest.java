@@ -36,8 +36,8 @@ class ServerSettingsTest {
     @TempDir
     private Path directory;
 
-    /** The result of a request that both protocols would answer. */
-    private static int answered(int port) throws IOException {
+    /** Returns the first byte of the response to a request that both protocols respond to, or -1. */
+    private static int firstResponseByte(int port) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.setSoTimeout(60_000);
             socket.getOutputStream().write("PING\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
@@ -48,16 +48,16 @@ class ServerSettingsTest {
     }
 
     @Test
-    void allowListAppliesToBothPorts() throws IOException {
+    void ipAllowListAppliesToTheHttpAndRedisPorts() throws IOException {
         try (Server server = TestServer.in(directory).allow("10.0.0.0/8").start()) {
-            assertEquals(-1, answered(server.httpPort()));
-            assertEquals(-1, answered(server.redisPort()));
+            assertEquals(-1, firstResponseByte(server.httpPort()));
+            assertEquals(-1, firstResponseByte(server.redisPort()));
         }
     }
 
     /** Killing the process would lose nothing either, so only observing the fsync proves durability. */
     @Test
-    void acknowledgedWritesAreSyncedAndCheckpointIsRestricted() throws Exception {
+    void syncDurabilityFsyncsWritesAndTheBackupSocketIsOwnerOnly() throws Exception {
         try (Server server =
                 TestServer.in(directory).durability(Durability.SYNC).start()) {
             URI address = URI.create("http://127.0.0.1:" + server.httpPort());
@@ -67,10 +67,10 @@ class ServerSettingsTest {
             assertEquals(200, HTTP.send(put, BodyHandlers.discarding()).statusCode());
             HttpRequest metrics =
                     HttpRequest.newBuilder(address.resolve("/metrics")).build();
-            Matcher forces = FSYNC_COUNT.matcher(
+            Matcher fsyncs = FSYNC_COUNT.matcher(
                     HTTP.send(metrics, BodyHandlers.ofString()).body());
-            assertTrue(forces.find());
-            assertTrue(Double.parseDouble(forces.group(1)) > 0);
+            assertTrue(fsyncs.find());
+            assertTrue(Double.parseDouble(fsyncs.group(1)) > 0);
             assertEquals(
                     "rw-------",
                     PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.resolve("backup.socket"))));
@@ -82,8 +82,8 @@ class ServerSettingsTest {
     void serverWithDataCannotJoinACluster() throws IOException {
         Files.createDirectory(directory.resolve("store"));
         TestServer server = TestServer.in(directory).durability(Durability.SYNC).join("nowhere");
-        StartException refusal = assertThrows(StartException.class, server::start);
-        assertTrue(refusal.getMessage().contains("empty --data"), refusal.getMessage());
+        StartException error = assertThrows(StartException.class, server::start);
+        assertTrue(error.getMessage().contains("empty --data"), error.getMessage());
     }
 
     /** Otherwise an upgrade would hang, and block the package operations that could free space. */

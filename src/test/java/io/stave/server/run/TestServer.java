@@ -32,14 +32,14 @@ public final class TestServer {
     }
 
     /** Sets the listen address, or several separated by commas. */
-    public TestServer host(String address, boolean strangersMayListen) {
+    public TestServer host(String address, boolean allowInsecure) {
         hosts = List.of(address.split(","));
-        insecure = strangersMayListen;
+        insecure = allowInsecure;
         return this;
     }
 
-    public TestServer durability(Durability promise) {
-        durability = promise;
+    public TestServer durability(Durability level) {
+        durability = level;
         return this;
     }
 
@@ -72,8 +72,8 @@ public final class TestServer {
     }
 
     /** Joins a cluster with a member's invitation, unless that is null. */
-    public TestServer join(@Nullable String word) {
-        join = word;
+    public TestServer join(@Nullable String invitation) {
+        join = invitation;
         return this;
     }
 

@@ -54,19 +54,19 @@ class TlsTest {
     }
 
     @Test
-    void invalidKeyFileIsNamedInTheError() throws IOException {
+    void invalidTlsKeyFileIsNamedInTheError() throws IOException {
         use("first", 1_000);
         Files.writeString(key, "no key");
-        StartException refusal = assertThrows(StartException.class, () -> Server.start(settings(certificate)));
-        assertTrue(refusal.getMessage().contains(key.toString()), refusal.getMessage());
+        StartException error = assertThrows(StartException.class, () -> Server.start(settings(certificate)));
+        assertTrue(error.getMessage().contains(key.toString()), error.getMessage());
     }
 
     @Test
-    void mismatchedKeyPreventsStartup() throws IOException {
+    void tlsKeyThatDoesNotMatchTheCertificatePreventsStartup() throws IOException {
         use("first", 1_000);
         copy("second.key", key, 1_000);
-        StartException refusal = assertThrows(StartException.class, () -> Server.start(settings(certificate)));
-        assertTrue(refusal.getMessage().contains("the key belongs to another certificate"), refusal.getMessage());
+        StartException error = assertThrows(StartException.class, () -> Server.start(settings(certificate)));
+        assertTrue(error.getMessage().contains("the key belongs to another certificate"), error.getMessage());
     }
 
     @Test
@@ -115,10 +115,10 @@ class TlsTest {
     }
 
     @Test
-    void keyWithoutACertificateIsRejected() throws IOException {
+    void tlsKeyWithoutACertificateIsRejected() throws IOException {
         use("first", 1_000);
-        StartException refusal = assertThrows(StartException.class, () -> Server.start(settings(null)));
-        assertEquals("TLS requires a certificate and its key: --tls-cert and --tls-key", refusal.getMessage());
+        StartException error = assertThrows(StartException.class, () -> Server.start(settings(null)));
+        assertEquals("TLS requires a certificate and its key: --tls-cert and --tls-key", error.getMessage());
     }
 
     private Settings settings(@Nullable Path chain) {

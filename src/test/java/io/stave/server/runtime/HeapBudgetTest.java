@@ -13,7 +13,7 @@ class HeapBudgetTest {
     private static final long HEAP = 256 * MIB;
 
     @Test
-    void sumsMatchTheClassComment() {
+    void heapBudgetsAddUpToTheDocumentedFractions() {
         assertEquals(HEAP * 50 / 64, sum(HeapBudget.REQUESTS, HeapBudget.SCAN_CURSORS));
         assertEquals(HEAP * 7 / 64, sum(HeapBudget.WAITING_BODIES, HeapBudget.REPLY_BUFFER));
         assertEquals(HEAP * 85 / 256, sum(HeapBudget.PENDING_WRITES, HeapBudget.REPLICA_CHANGES));
@@ -21,7 +21,7 @@ class HeapBudgetTest {
     }
 
     @Test
-    void limitsAreClampedToTheirRange() {
+    void heapBudgetsAreClampedToTheirMinimumAndMaximum() {
         assertEquals(4 * MIB, HeapBudget.WRITE_QUEUE.bytes(16 * MIB));
         assertEquals(64 * MIB, HeapBudget.WRITE_QUEUE.bytes(4096 * MIB));
         assertEquals(16_384 * MIB, HeapBudget.REQUESTS.bytes(65_536 * MIB));

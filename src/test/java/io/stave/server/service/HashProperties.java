@@ -44,7 +44,7 @@ class HashProperties {
     }
 
     @Property
-    void revisionsBehaveLikeAnOrderedMapAcrossRollbacks(@ForAll long seed) {
+    void hashEditsAndRollbacksMatchAnInsertionOrderedMap(@ForAll long seed) {
         Random random = new Random(seed);
         Map<String, String> model = new LinkedHashMap<>();
         Revision<HashEditor> hash = Value.hashRevision(null);
@@ -99,7 +99,7 @@ class HashProperties {
     }
 
     @Test
-    void lengthLimitIsExactAndCountsARepeatedNameOnce() {
+    void hashSizeLimitCountsOnlyTheLastValueOfARepeatedField() {
         HashEditor hash = new HashEditor(Hash.of(List.of(new Field(bytes("a"), new byte[100]))));
         Field largest = new Field(bytes("a"), new byte[Value.CHUNK_LENGTH - 5]);
         Field tooLarge = new Field(bytes("a"), new byte[Value.CHUNK_LENGTH - 4]);
@@ -108,7 +108,7 @@ class HashProperties {
     }
 
     @Test
-    void manyFieldsAreSetAndRemovedWithoutAScanForEach() {
+    void settingAndRemovingManyHashFieldsIsNotQuadratic() {
         List<Field> fields = new ArrayList<>();
         for (int i = 0; i < 100_000; i++) {
             fields.add(new Field(bytes(Integer.toString(i, 36)), new byte[0]));

@@ -64,7 +64,9 @@ public abstract class ProcedureContract {
     }
 
     private CompletableFuture<String> begin(List<NamespacedKey> keys, Function<Data, String> function) {
-        return service().call(List.of(call(keys, function))).thenApply(answers -> new String(answers.get(0), UTF_8));
+        return service()
+                .call(List.of(call(keys, function)))
+                .thenApply(responses -> new String(responses.get(0), UTF_8));
     }
 
     private String run(List<NamespacedKey> keys, Function<Data, String> function) {
@@ -99,7 +101,7 @@ public abstract class ProcedureContract {
     }
 
     @Test
-    void procedureReadsAndCommitsItsOwnWrites() {
+    void scriptReadsAndCommitsItsOwnWrites() {
         NamespacedKey one = key("one");
         NamespacedKey two = key("two");
         write(new Put(one, "before".getBytes(UTF_8)));
@@ -120,7 +122,7 @@ public abstract class ProcedureContract {
     }
 
     @Test
-    void failedProcedureWritesNothing() {
+    void abortedScriptWritesNothing() {
         NamespacedKey one = key("one");
         CompletableFuture<String> failing = begin(List.of(one), data -> {
             write(data, one, "half");
@@ -145,7 +147,7 @@ public abstract class ProcedureContract {
     }
 
     @Test
-    void concurrentIncrementsApplyExactlyOnce() {
+    void concurrentScriptIncrementsApplyExactlyOnce() {
         Random random = new Random(7);
         for (int round = 0; round < 3; round++) {
             NamespacedKey counter = key("counter" + round);
@@ -174,7 +176,7 @@ public abstract class ProcedureContract {
     }
 
     @Test
-    void contentionOnADeclaredKeyCausesNoRetry() {
+    void contentionOnADeclaredKeyRarelyRerunsAScript() {
         NamespacedKey busy = key("busy");
         AtomicInteger runs = new AtomicInteger();
         List<CompletableFuture<?>> all = new ArrayList<>();
@@ -194,7 +196,7 @@ public abstract class ProcedureContract {
     }
 
     @Test
-    void procedureSeesNoPartialTransaction() {
+    void scriptNeverSeesAPartialTransaction() {
         NamespacedKey one = key("one");
         NamespacedKey two = key("two");
         List<CompletableFuture<?>> all = new ArrayList<>();
@@ -212,7 +214,7 @@ public abstract class ProcedureContract {
     }
 
     @Test
-    void callsOfOneClientApplyInOrder() {
+    void scriptCallsOfOneClientApplyInOrder() {
         NamespacedKey list = key("list");
         List<Call> calls = new ArrayList<>();
         for (int i = 0; i < 60; i++) {
@@ -224,13 +226,13 @@ public abstract class ProcedureContract {
                 return letter;
             }));
         }
-        StringBuilder answers = new StringBuilder();
+        StringBuilder responses = new StringBuilder();
         while (!calls.isEmpty()) {
             List<byte[]> next = service().call(calls).join();
-            next.forEach(answer -> answers.append(new String(answer, UTF_8)));
+            next.forEach(response -> responses.append(new String(response, UTF_8)));
             calls.subList(0, next.size()).clear();
         }
-        assertEquals(60, answers.length());
-        assertEquals(answers.toString(), text(list));
+        assertEquals(60, responses.length());
+        assertEquals(responses.toString(), text(list));
     }
 }

@@ -136,7 +136,7 @@ public abstract class ServiceContract {
         Outcome applied = run(List.of(), false, put(other, "x", Condition.NONE), new Get(other), new Add(other, 1));
         assertEquals("x", new String(applied.results().get(1).value().bytes(), UTF_8));
         assertEquals(Status.NOT_A_NUMBER, applied.results().get(2).status());
-        assertEquals("x", text(other), "what came before the command that failed stays");
+        assertEquals("x", text(other), "commands before the failed one stay applied");
     }
 
     @Test
@@ -155,7 +155,7 @@ public abstract class ServiceContract {
     }
 
     @Test
-    void valuesSupportPartialUpdates() {
+    void setRangeAppendAndCopyUpdateValues() {
         assertEquals(5, run(new SetRange(key, 3, bytes("ab"))).number());
         assertEquals(7, run(new Append(key, bytes("cd"))).number());
         assertEquals("\0\0\0abcd", text(key));
@@ -200,7 +200,7 @@ public abstract class ServiceContract {
         Result sum = run(new AddDecimalToField(key, bytes("d"), new BigDecimal("0.5")));
         assertEquals("0.5", new String(sum.value().bytes(), UTF_8));
         assertTrue(run(new Copy(key, other, false, true)).done());
-        assertNull(value(key), "it has moved, type and all");
+        assertNull(value(key), "the hash should have moved");
         assertEquals("a=x b=5 c=3 d=0.5", fields(other));
         assertEquals(
                 2,
@@ -212,11 +212,11 @@ public abstract class ServiceContract {
                 run(new DeleteFields(other, List.of(bytes("a")))).status());
         assertEquals(
                 2, run(new DeleteFields(other, List.of(bytes("b"), bytes("d")))).number());
-        assertNull(value(other), "there is no hash without fields");
+        assertNull(value(other), "a hash without fields is deleted");
     }
 
     @Test
-    void hashUpdatesInOneTransactionAreOneWrite() {
+    void hashUpdatesInOneTransactionShareAVersion() {
         SetFields set = new SetFields(key, false, List.of(field("a", "1")));
         List<Result> results = run(
                         List.of(), false, set, put(other, "x", Condition.NONE), new AddToField(key, bytes("b"), 2))
@@ -230,7 +230,7 @@ public abstract class ServiceContract {
     }
 
     @Test
-    void hashesAndStringsAreDistinctTypes() {
+    void commandsOnTheWrongValueTypeAreRejected() {
         run(new SetFields(key, false, List.of(field("a", "1"))));
         byte[] looksLikeOne = value(key).bytes();
         run(new Put(other, looksLikeOne));
@@ -263,12 +263,12 @@ public abstract class ServiceContract {
     }
 
     @Test
-    void hashKeepsItsExpiryAndSizeLimit() {
+    void hashUpdateKeepsTheExpiryAndEnforcesSizeLimit() {
         run(new SetFields(key, false, List.of(field("a", "1"))));
         run(new SetExpiry(key, Command.in(1_000_000), SetExpiry.When.ALWAYS));
         long expiry = value(key).expiry();
         run(new AddToField(key, bytes("a"), 1));
-        assertEquals(expiry, value(key).expiry(), 10_000.0, "as far as clocks agree");
+        assertEquals(expiry, value(key).expiry(), 10_000.0, "within the clock skew");
         Field large = new Field(bytes("large"), new byte[Value.CHUNK_LENGTH - 100]);
         assertTrue(run(new SetFields(key, false, List.of(large))).done());
         Field more = new Field(bytes("more"), new byte[100]);
@@ -293,10 +293,10 @@ public abstract class ServiceContract {
     }
 
     @Test
-    void expiredKeysAreAbsent() {
+    void expiryCanBeKeptRemovedOrSetToThePast() {
         long soon = service().now() + 1_000_000;
         run(new Put(key, bytes("1"), null, soon, Condition.NONE, false));
-        assertEquals(soon, value(key).expiry(), 10_000.0, "as far as clocks agree");
+        assertEquals(soon, value(key).expiry(), 10_000.0, "within the clock skew");
         run(new Put(key, bytes("2"), null, Command.KEEP_EXPIRY, Condition.NONE, false));
         assertEquals(soon, value(key).expiry(), 10_000.0);
         assertTrue(run(new SetExpiry(key, Value.NEVER, SetExpiry.When.ALWAYS)).done());
@@ -308,25 +308,26 @@ public abstract class ServiceContract {
     }
 
     @Test
-    void idempotentRequestExecutesOnce() {
+    void requestsWithTheSameIdempotencyKeyExecuteOnce() {
         byte[] digest = new byte[32];
         Idempotency once = new Idempotency(namespace, bytes("request"), digest);
         ServiceTransaction add = new ServiceTransaction(
                 List.of(new Add(key, 1), put(other, "x", Condition.NONE)), List.of(), true, once);
-        List<CompletableFuture<Outcome>> answers = new ArrayList<>();
+        List<CompletableFuture<Outcome>> responses = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
-            answers.add(service().execute(add, Consistency.QUORUM));
+            responses.add(service().execute(add, Consistency.QUORUM));
         }
-        for (CompletableFuture<Outcome> answer : answers) {
-            assertEquals(1, answer.join().results().get(0).number());
-            assertEquals(value(other).version(), answer.join().results().get(1).version());
+        for (CompletableFuture<Outcome> response : responses) {
+            assertEquals(1, response.join().results().get(0).number());
+            assertEquals(
+                    value(other).version(), response.join().results().get(1).version());
         }
         digest[0] = 1;
         Idempotency reused = new Idempotency(namespace, bytes("request"), digest);
         ServiceTransaction another = new ServiceTransaction(List.of(new Add(key, 5)), List.of(), true, reused);
-        Throwable refusal =
+        Throwable error =
                 assertThrows(CompletionException.class, () -> run(another)).getCause();
-        assertEquals(Reason.IDEMPOTENCY_KEY_REUSED, ((ServiceException) refusal).reason());
+        assertEquals(Reason.IDEMPOTENCY_KEY_REUSED, ((ServiceException) error).reason());
         assertEquals("1", text(key));
         Idempotency elsewhere = new Idempotency(Namespace.DEFAULT, namespace.prefix(), digest);
         Idempotency here = new Idempotency(namespace, namespace.prefix(), new byte[32]);
@@ -334,11 +335,11 @@ public abstract class ServiceContract {
             assertTrue(run(new ServiceTransaction(List.of(new Add(key, 1)), List.of(), true, name))
                     .applied());
         }
-        assertEquals("3", text(key), "namespaces have names of their own");
+        assertEquals("3", text(key), "idempotency keys are scoped to their namespace");
     }
 
     @Test
-    void repeatedCheckReturnsTheOriginalResult() {
+    void retriedIdempotentCheckReturnsTheFirstResult() {
         Idempotency once = new Idempotency(namespace, bytes("check"), new byte[32]);
         ServiceTransaction check =
                 new ServiceTransaction(List.of(), List.of(new Requirement(key, Condition.ABSENT)), false, once);
@@ -348,7 +349,7 @@ public abstract class ServiceContract {
     }
 
     @Test
-    void chunkedValuesAreWrittenAtomically() {
+    void largeValueIsVisibleOnlyAfterUploadCommits() {
         byte[] bytes = new byte[2 * Value.CHUNK_LENGTH + 100];
         new Random(1).nextBytes(bytes);
         upload(service(), key, bytes, false);

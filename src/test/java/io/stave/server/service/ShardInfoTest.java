@@ -9,10 +9,10 @@ import org.junit.jupiter.api.Test;
 
 class ShardInfoTest {
 
-    private static MemberState member(String node, boolean answers) {
+    private static MemberState member(String node, boolean reachable) {
         return new MemberState(
                 node,
-                answers,
+                reachable,
                 false,
                 1,
                 1,
@@ -59,7 +59,7 @@ class ShardInfoTest {
     }
 
     @Test
-    void shardNeedsAMajorityOfItsOwnReplicas() {
+    void failureToleranceIsTheMinimumOverAllShards() {
         List<ShardInfo> all = List.of(new ShardInfo(1, Slots.ALL, true, List.of("a", "b", "c", "d", "e"), 5));
         List<ShardInfo> two = List.of(
                 new ShardInfo(2, new Slots(0, 9), true, List.of("a", "b", "c"), 3),

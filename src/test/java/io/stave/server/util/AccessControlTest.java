@@ -43,7 +43,7 @@ class AccessControlTest {
     private Path directory;
 
     @Test
-    void serverIsOpenUntilTheFirstTokenIsCreated() throws IOException {
+    void authIsNotRequiredUntilTheFirstTokenIsCreated() throws IOException {
         AccessControl access = new AccessControl(directory);
         access.anonymous().check(Right.ADMIN, null);
         String secret = new AccessControl(directory).create(new Grant("shop", Right.WRITE, ORDERS));
@@ -77,7 +77,7 @@ class AccessControlTest {
 
     /** Otherwise another process could write back a stale copy. */
     @Test
-    void tokensAreChangedByOneProcessAtATime() throws IOException {
+    void tokenFileIsLockedWhileItIsModified() throws IOException {
         AccessControl.change(directory.resolve("tokens"), lines -> {
             try (FileChannel lock = FileChannel.open(directory.resolve("tokens.lock"), StandardOpenOption.WRITE)) {
                 assertThrows(OverlappingFileLockException.class, lock::tryLock);
@@ -88,7 +88,7 @@ class AccessControlTest {
 
     /** After a power loss, an empty file would disable authentication, and an old one would restore revoked tokens. */
     @Test
-    void tokenFileIsSyncedAndOwnerOnly() throws IOException {
+    void tokenFileIsFsyncedAndOwnerOnly() throws IOException {
         PowerCut disk = new PowerCut();
         AccessControl command = new AccessControl(disk.at(directory));
         String unused = command.create(new Grant("first", Right.READ, null));
@@ -101,7 +101,7 @@ class AccessControlTest {
 
     @Test
     void serverCanReadTokensCreatedByRoot() throws IOException {
-        assumeTrue(Files.getOwner(directory).getName().equals("root"), "only root may give a file away");
+        assumeTrue(Files.getOwner(directory).getName().equals("root"), "changing a file's owner requires root");
         UserPrincipal nobody =
                 directory.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody");
         Files.setOwner(directory, nobody);
@@ -110,7 +110,7 @@ class AccessControlTest {
     }
 
     @Test
-    void corruptFileIsIgnoredAtRuntimeButPreventsStartup() throws IOException {
+    void corruptTokenFileIsIgnoredAtRuntimeButPreventsStartup() throws IOException {
         AccessControl access = new AccessControl(directory);
         String secret = access.create(new Grant("first", Right.READ, null));
         Files.writeString(directory.resolve("tokens"), "first read\n");
@@ -122,7 +122,7 @@ class AccessControlTest {
 
     /** An editor may leave an empty file when the disk is full, which must not disable authentication. */
     @Test
-    void onlyDeletingTheLastTokenOpensTheServer() throws IOException {
+    void emptyOrMissingTokenFileDoesNotDisableAuth() throws IOException {
         AccessControl server = new AccessControl(directory);
         AccessControl command = new AccessControl(directory);
         String secret = command.create(new Grant("last", Right.READ, null));
@@ -141,7 +141,7 @@ class AccessControlTest {
     }
 
     @Test
-    void revocationSurvivesConcurrentChanges() throws Exception {
+    void concurrentTokenChangesLoseNoCreationOrRevocation() throws Exception {
         String unused = new AccessControl(directory).create(new Grant("shop", Right.WRITE, null));
         AccessControl create = new AccessControl(directory);
         assertTrue(new AccessControl(directory).delete("shop"));
@@ -171,7 +171,7 @@ class AccessControlTest {
     }
 
     @Test
-    void handEditedFileIsParsedAndKeepsItsComments() throws IOException {
+    void handEditedTokenFileIsParsedAndKeepsItsComments() throws IOException {
         AccessControl access = new AccessControl(directory);
         String secret = access.create(new Grant("first", Right.READ, null));
         Path file = directory.resolve("tokens");
@@ -189,14 +189,14 @@ class AccessControlTest {
         assertEquals(List.of("second"), names());
         for (String wrong : List.of("first read *", line + "00", line + " more", "first,read,*," + digest)) {
             Files.writeString(file, "# comment\n" + wrong + "\n");
-            IOException refusal = assertThrows(IOException.class, () -> new AccessControl(directory), wrong);
-            assertTrue(refusal.getMessage().startsWith("line 2 of " + file), refusal.getMessage());
+            IOException error = assertThrows(IOException.class, () -> new AccessControl(directory), wrong);
+            assertTrue(error.getMessage().startsWith("line 2 of " + file), error.getMessage());
         }
     }
 
     /** Every line is either parsed as a token or rejected. */
     @Property(tries = 500, seed = "41")
-    void arbitraryLinesAreParsedOrRejected(@ForAll List<@CharRange(from = ' ', to = '~') String> words)
+    void randomTokenFileLinesAreParsedOrRejected(@ForAll List<@CharRange(from = ' ', to = '~') String> words)
             throws IOException {
         Path data = Files.createTempDirectory("tokens");
         Path file = data.resolve("tokens");
@@ -225,7 +225,7 @@ class AccessControlTest {
     }
 
     @Test
-    void memoryIsNotOvercommitted() {
+    void memoryBudgetRejectsReservationsOverItsLimit() {
         MemoryBudget memory = new MemoryBudget(100);
         assertTrue(memory.tryReserve(60));
         assertFalse(memory.tryReserve(60));

@@ -23,7 +23,7 @@ class GrantTest {
     }
 
     @Test
-    void rightImpliesLowerRightsOnlyInItsNamespace() {
+    void tokenGrantsItsRightAndLowerOnesOnlyInItsNamespace() {
         for (Right right : Right.values()) {
             for (Right needed : Right.values()) {
                 boolean isEnough = needed.ordinal() <= right.ordinal();

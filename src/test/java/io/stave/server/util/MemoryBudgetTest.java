@@ -17,7 +17,7 @@ class MemoryBudgetTest {
 
     private final MemoryBudget memory = new MemoryBudget(16 << 20);
 
-    private Share known() {
+    private Share authenticatedShare() {
         Share share = memory.share();
         share.authenticated(true);
         return share;
@@ -32,41 +32,42 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void largestHolderYieldsToNewConnections() {
+    void connectionsHoardingMemoryAreClosedToMakeRoomForNewOnes() {
         List<Share> greedy = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            Share share = known();
+            Share share = authenticatedShare();
             long taken = takeAll(share);
             assertTrue(taken <= memory.maxPerConnection() + MemoryBudget.UNCOUNTED, "took " + taken);
             greedy.add(share);
         }
-        assertFalse(known().tryReserve(100 << 10));
+        assertFalse(authenticatedShare().tryReserve(100 << 10));
         long now = System.nanoTime();
-        assertTrue(greedy.stream().noneMatch(share -> share.isOverLimit(now)), "a long request has time to arrive");
+        assertTrue(greedy.stream().noneMatch(share -> share.isOverLimit(now)), "a large request gets a grace period");
         for (Share share : greedy) {
             if (share.isOverLimit(now + TimeUnit.SECONDS.toNanos(6))) {
                 share.close();
             }
         }
-        assertTrue(known().tryReserve(100 << 10));
-        assertTrue(memory.reserved() > 1 << 20, "who holds little may keep it");
+        assertTrue(authenticatedShare().tryReserve(100 << 10));
+        assertTrue(memory.reserved() > 1 << 20, "connections that hold little memory should keep it");
     }
 
     @Test
-    void unauthenticatedClientsGetOnlyASmallShare() {
+    void unauthenticatedClientsCannotExhaustTheMemoryBudget() {
         for (int i = 0; i < 10_000; i++) {
-            Share stranger = memory.share();
-            assertTrue(stranger.tryReserve(MemoryBudget.UNCOUNTED), "everybody can say who he is");
-            long unused = takeAll(stranger);
+            Share anonymous = memory.share();
+            assertTrue(
+                    anonymous.tryReserve(MemoryBudget.UNCOUNTED), "every client needs enough memory to authenticate");
+            long unused = takeAll(anonymous);
         }
-        assertTrue(known().tryReserve(6 << 20));
+        assertTrue(authenticatedShare().tryReserve(6 << 20));
     }
 
     @Test
     void closedConnectionReleasesItsMemory() {
         List<Share> shares = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
-            Share share = known();
+            Share share = authenticatedShare();
             share.add(i * 100_000L);
             share.release(i * 1_000L);
             shares.add(share);
@@ -77,14 +78,14 @@ class MemoryBudgetTest {
         Share ended = shares.get(0);
         assertFalse(ended.tryReserve(1));
         ended.release(100_000);
-        assertEquals(0, memory.reserved(), "what is given back late was given back before");
+        assertEquals(0, memory.reserved(), "a release after close must not be counted twice");
     }
 
     @Test
-    void shareReportsItsLimit() {
-        for (Share share : List.of(known(), memory.share(), known())) {
-            long most = share.currentLimit();
-            assertTrue(share.tryReserve(most));
+    void connectionCanReserveMemoryUpToItsReportedLimit() {
+        for (Share share : List.of(authenticatedShare(), memory.share(), authenticatedShare())) {
+            long limit = share.currentLimit();
+            assertTrue(share.tryReserve(limit));
             assertFalse(share.tryReserve(2 * MemoryBudget.UNCOUNTED));
         }
     }

@@ -42,7 +42,7 @@ class TokenReplicatorTest {
     }
 
     @Test
-    void changesFromAllNodesAreMerged() throws IOException {
+    void tokenChangesFromAllNodesAreMerged() throws IOException {
         Path first = node("first");
         Path second = node("second");
         String shop = new AccessControl(first).create(new Grant("shop", Right.WRITE, null));
@@ -51,7 +51,7 @@ class TokenReplicatorTest {
             TokenReplicator ofFirst = new TokenReplicator(common, new AccessControl(first), first);
             AccessControl joining = new AccessControl(node("third"));
             joining.setJoining(true);
-            assertThrows(ServiceException.class, joining::anonymous, "there may be tokens");
+            assertThrows(ServiceException.class, joining::anonymous, "the cluster may have tokens");
             TokenReplicator ofSecond = new TokenReplicator(common, new AccessControl(second), second);
             exchange(ofFirst, ofSecond, new TokenReplicator(common, joining, directory.resolve("third")));
             assertEquals("shop", joining.of(shop).name());
@@ -61,7 +61,7 @@ class TokenReplicatorTest {
             String own = Files.readString(first.resolve("tokens"));
             Files.writeString(first.resolve("tokens"), "");
             exchange(ofFirst, ofSecond);
-            assertEquals(2, new AccessControl(second).grants().size(), "a file that was cut off withdraws nothing");
+            assertEquals(2, new AccessControl(second).grants().size(), "a truncated file must not revoke tokens");
             Files.writeString(first.resolve("tokens"), own);
 
             new AccessControl(first).delete("shop");
@@ -78,7 +78,10 @@ class TokenReplicatorTest {
             assertTrue(edited.removeIf(line -> line.startsWith("other ")));
             Files.write(AccessControl.file(first), edited);
             exchange(ofFirst, ofSecond);
-            assertThrows(AccessException.class, () -> new AccessControl(second).of(other), "it was deleted by hand");
+            assertThrows(
+                    AccessException.class,
+                    () -> new AccessControl(second).of(other),
+                    "the token was removed from the file by hand");
         }
     }
 
@@ -125,7 +128,7 @@ class TokenReplicatorTest {
     }
 
     @Test
-    void onlyRecentRevocationsAreRemembered() throws IOException {
+    void revokedTokenListDropsItsOldestEntryWhenFull() throws IOException {
         Path data = node("first");
         List<String> old = IntStream.range(0, AccessControl.MAX_REVOKED)
                 .mapToObj(number -> "# withdrawn %064d".formatted(number))
@@ -139,13 +142,13 @@ class TokenReplicatorTest {
     }
 
     /** Wraps a service to run a hook when the named method is called. The hook may supply the result. */
-    private static KeyValueService beside(KeyValueService service, String called, Supplier<@Nullable Object> step) {
+    private static KeyValueService withHook(KeyValueService service, String called, Supplier<@Nullable Object> step) {
         return (KeyValueService) Proxy.newProxyInstance(
                 KeyValueService.class.getClassLoader(),
                 new Class<?>[] {KeyValueService.class},
                 (proxy, method, arguments) -> {
-                    Object answer = method.getName().equals(called) ? step.get() : null;
-                    return answer == null ? method.invoke(service, arguments) : answer;
+                    Object response = method.getName().equals(called) ? step.get() : null;
+                    return response == null ? method.invoke(service, arguments) : response;
                 });
     }
 
@@ -157,7 +160,7 @@ class TokenReplicatorTest {
         String other = new AccessControl(second).create(new Grant("other", Right.READ, null));
         try (StandaloneService common = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of())) {
             TokenReplicator ofSecond = new TokenReplicator(common, new AccessControl(second), second);
-            KeyValueService slow = beside(common, "execute", () -> {
+            KeyValueService slow = withHook(common, "execute", () -> {
                 exchange(ofSecond);
                 return null;
             });
@@ -171,7 +174,7 @@ class TokenReplicatorTest {
 
     /** The next sync replicates it. */
     @Test
-    void tokenCreatedDuringASyncIsKept() throws Exception {
+    void tokenCreatedDuringTokenReplicationIsKept() throws Exception {
         Path first = node("first");
         Path second = node("second");
         assertFalse(new AccessControl(first)
@@ -197,7 +200,7 @@ class TokenReplicatorTest {
     }
 
     @Test
-    void handEditedFileDoesNotBlockOtherNodes() throws IOException {
+    void malformedTokenFileOnOneNodeDoesNotAffectOtherNodes() throws IOException {
         Path first = node("first");
         Path second = node("second");
         String secret = new AccessControl(first).create(new Grant("shop", Right.READ, null));
@@ -225,7 +228,7 @@ class TokenReplicatorTest {
         access.setJoining(true);
         try (StandaloneService empty = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of())) {
             StoreHealth joining = new StoreHealth(true, true, false, true, null, List.of("joining"));
-            exchange(new TokenReplicator(beside(empty, "health", () -> joining), access, data));
+            exchange(new TokenReplicator(withHook(empty, "health", () -> joining), access, data));
         }
         assertTrue(access.isJoining());
     }
@@ -239,7 +242,7 @@ class TokenReplicatorTest {
         assertTrue(TokenReplicator.areUnknown(data, false));
     }
 
-    /** Makes each node publish its changes and apply the other's. */
+    /** Makes each node publish its changes and apply those of its peers. */
     private static void exchange(TokenReplicator... nodes) {
         for (int i = 0; i < 2; i++) {
             for (TokenReplicator node : nodes) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.function.Executable;
 /** Tests the validation of operator requests, and the errors for those that would endanger data. */
 class OperatorRequestsTest {
 
-    private static void assertRefused(String why, Executable request) {
+    private static void assertRejected(String why, Executable request) {
         String message =
                 String.valueOf(assertThrows(ServiceException.class, request).getMessage());
         assertTrue(message.contains(why), message);
@@ -25,10 +25,10 @@ class OperatorRequestsTest {
 
     @Test
     void lastVoterCannotBeRemoved() {
-        assertRefused("only copy", () -> OperatorRequests.requireRemovable(new ClusterModel(1).state(), node(1)));
+        assertRejected("only copy", () -> OperatorRequests.requireRemovable(new ClusterModel(1).state(), node(1)));
         ClusterModel cluster = new ClusterModel(1);
         cluster.learners.add(node(2));
-        assertRefused("the only node that votes", () -> OperatorRequests.requireRemovable(cluster.state(), node(1)));
+        assertRejected("the only node that votes", () -> OperatorRequests.requireRemovable(cluster.state(), node(1)));
         assertDoesNotThrow(() -> OperatorRequests.requireRemovable(cluster.state(), node(2)));
     }
 
@@ -37,7 +37,7 @@ class OperatorRequestsTest {
     void nodeNeededForTheQuorumCannotBeRemoved() {
         ClusterModel cluster = new ClusterModel(3);
         cluster.down.add(node(2));
-        assertRefused(
+        assertRejected(
                 "10.0.0.2:7380, which does not answer",
                 () -> OperatorRequests.requireRemovable(cluster.state(), node(3)));
         assertDoesNotThrow(() -> OperatorRequests.requireRemovable(cluster.state(), node(2)));
@@ -49,7 +49,7 @@ class OperatorRequestsTest {
         List<String> first = OperatorRequests.addDraining(List.of(), node(1), voters);
         assertEquals(List.of(node(1).toString()), first);
         assertEquals(first, OperatorRequests.addDraining(first, node(1), voters), "a repeated request changes nothing");
-        assertRefused("add a node first", () -> OperatorRequests.addDraining(first, node(2), voters));
+        assertRejected("add a node first", () -> OperatorRequests.addDraining(first, node(2), voters));
     }
 
     @Test
@@ -78,23 +78,23 @@ class OperatorRequestsTest {
         OperatorRequests.requireRemovable(cluster.state(), node(2));
         OperatorRequests.requireRemovable(cluster.state(), node(3));
         cluster.apply(OperatorRequests.remove(cluster.state(), node(2), "!"));
-        assertRefused("would wait for", () -> OperatorRequests.remove(cluster.state(), node(3), "!"));
+        assertRejected("would wait for", () -> OperatorRequests.remove(cluster.state(), node(3), "!"));
     }
 
     /** Otherwise shards would drop their replicas for ones that cannot be created. */
     @Test
     void unreachableRegionCannotBecomePrimary() {
         ClusterModel cluster = new ClusterModel(3);
-        assertRefused("no node has named a region", () -> OperatorRequests.makePrimary(cluster.state(), "eu"));
+        assertRejected("no node has named a region", () -> OperatorRequests.makePrimary(cluster.state(), "eu"));
         cluster.nodeRegions.putAll(Map.of(node(1), "us", node(2), "us", node(3), "eu"));
         List<Step> unused = cluster.settle(new MembershipPlanner());
-        assertRefused("there are nodes in eu, us", () -> OperatorRequests.makePrimary(cluster.state(), "mars"));
+        assertRejected("there are nodes in eu, us", () -> OperatorRequests.makePrimary(cluster.state(), "mars"));
         assertNull(OperatorRequests.makePrimary(cluster.state(), "us"));
         assertEquals(
                 new NodeStep.SaveRegions(cluster.regions.withPrimary("eu")),
                 OperatorRequests.makePrimary(cluster.state(), "eu"));
         cluster.down.add(node(3));
-        assertRefused("10.0.0.3:7380 does not", () -> OperatorRequests.makePrimary(cluster.state(), "eu"));
+        assertRejected("10.0.0.3:7380 does not", () -> OperatorRequests.makePrimary(cluster.state(), "eu"));
     }
 
     /** Otherwise no node could host the shards, and the removal would never finish. */
@@ -104,6 +104,6 @@ class OperatorRequestsTest {
         cluster.nodeRegions.putAll(Map.of(node(1), "us", node(2), "us", node(3), "eu"));
         List<Step> unused = cluster.settle(new MembershipPlanner());
         cluster.map = cluster.map.leaving(List.of(node(3).toString()));
-        assertRefused("are being removed", () -> OperatorRequests.makePrimary(cluster.state(), "eu"));
+        assertRejected("are being removed", () -> OperatorRequests.makePrimary(cluster.state(), "eu"));
     }
 }

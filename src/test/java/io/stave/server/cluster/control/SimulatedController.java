@@ -133,22 +133,22 @@ final class SimulatedController implements ClusterOperations {
     private CompletableFuture<Boolean> isUpToDate(PeerId member) {
         SimulatedReplica replica = simulation.nodes.get(member.getEndpoint()).home;
         SimulatedReplica leader = replica.leader == null ? null : replica.node.reach(replica.leader, GroupContext.HOME);
-        CompletableFuture<Boolean> answer = new CompletableFuture<>();
+        CompletableFuture<Boolean> response = new CompletableFuture<>();
         if (replica.name.equals(member) && leader != null && leader.leads && leader.applied != null) {
-            wait(replica, leader.applied, simulation.now() + 2_000, answer);
+            wait(replica, leader.applied, simulation.now() + 2_000, response);
         } else {
-            answer.complete(false);
+            response.complete(false);
         }
-        return answer;
+        return response;
     }
 
     private static void wait(
-            SimulatedReplica replica, SimulatedEntry wanted, long until, CompletableFuture<Boolean> answer) {
+            SimulatedReplica replica, SimulatedEntry wanted, long until, CompletableFuture<Boolean> response) {
         boolean has = replica.applied != null && replica.applied.has(wanted);
         if (has || replica.node.simulation.now() > until) {
-            answer.complete(has);
+            response.complete(has);
         } else {
-            replica.node.after(100, () -> wait(replica, wanted, until, answer));
+            replica.node.after(100, () -> wait(replica, wanted, until, response));
         }
     }
 
@@ -254,9 +254,9 @@ final class SimulatedController implements ClusterOperations {
         if (leader == null || !leader.leads) {
             return CompletableFuture.completedFuture(new Done(false).encode());
         }
-        CompletableFuture<Struct> answer = change.apply(leader).thenApply(done -> new Done(true).encode());
-        at.after(1_000, () -> answer.complete(new Done(false).encode()));
-        return answer;
+        CompletableFuture<Struct> response = change.apply(leader).thenApply(done -> new Done(true).encode());
+        at.after(1_000, () -> response.complete(new Done(false).encode()));
+        return response;
     }
 
     @Override
@@ -297,11 +297,11 @@ final class SimulatedController implements ClusterOperations {
     // Requests from nodes and operators.
 
     private <T> CompletableFuture<T> atLeader(
-            boolean isForwarded, Function<SimulatedController, CompletableFuture<T>> answer) {
+            boolean isForwarded, Function<SimulatedController, CompletableFuture<T>> response) {
         PeerId leader = home().leader;
         if (home().leads) {
             try {
-                return answer.apply(this);
+                return response.apply(this);
             } catch (ServiceException e) {
                 return CompletableFuture.failedFuture(e);
             }
@@ -312,7 +312,7 @@ final class SimulatedController implements ClusterOperations {
                         .nodes
                         .get(leader.getEndpoint())
                         .controller
-                        .atLeader(true, answer));
+                        .atLeader(true, response));
     }
 
     /** Includes a node that is temporarily out of the group for a role change. */
@@ -346,9 +346,9 @@ final class SimulatedController implements ClusterOperations {
                         .thenCompose(isThere -> !isThere
                                 ? node.failed("another node uses this address")
                                 : before == null ? admit(joining, name) : removePredecessor(before));
-        CompletableFuture<Boolean> answer = in.thenApply(done -> done);
-        node.after(RESPONSE_TIMEOUT_MILLIS, () -> answer.complete(false));
-        return answer;
+        CompletableFuture<Boolean> response = in.thenApply(done -> done);
+        node.after(RESPONSE_TIMEOUT_MILLIS, () -> response.complete(false));
+        return response;
     }
 
     private CompletableFuture<Boolean> removePredecessor(PeerId before) {
@@ -412,9 +412,9 @@ final class SimulatedController implements ClusterOperations {
                                 .get(next.getEndpoint())
                                 .controller
                                 .remove(removed))
-                        .whenComplete((answer, failure) -> {
+                        .whenComplete((response, failure) -> {
                             if (failure == null) {
-                                done.complete(answer);
+                                done.complete(response);
                             } else {
                                 done.completeExceptionally(failure);
                             }

@@ -211,8 +211,8 @@ final class SimulatedNode {
 
     /** Calls another node. Both request and response may be delayed, duplicated or lost. */
     <T> CompletableFuture<T> call(Endpoint to, Supplier<CompletableFuture<T>> service) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
-        after(REQUEST_TIMEOUT_MILLIS, () -> fail(answer, to + " did not respond"));
+        CompletableFuture<T> response = new CompletableFuture<>();
+        after(REQUEST_TIMEOUT_MILLIS, () -> fail(response, to + " did not respond"));
         SimulatedNode other = simulation.nodes.get(to);
         long sent = simulation.now();
         int of = life;
@@ -220,10 +220,10 @@ final class SimulatedNode {
         for (int copy = 0; copy < copies; copy++) {
             int way = simulation.delay(endpoint, to, copy);
             if (way >= 0) {
-                simulation.after(way, () -> other.serve(this, of, sent, service, answer));
+                simulation.after(way, () -> other.serve(this, of, sent, service, response));
             }
         }
-        return answer;
+        return response;
     }
 
     private <T> void serve(
@@ -231,12 +231,12 @@ final class SimulatedNode {
             int of,
             long sent,
             Supplier<CompletableFuture<T>> service,
-            CompletableFuture<T> answer) {
+            CompletableFuture<T> response) {
         if (!isUp || simulation.now() - sent > REQUEST_TIMEOUT_MILLIS) {
             return;
         }
         if (simulation.now() < pausedUntil) {
-            simulation.after(pausedUntil - simulation.now(), () -> serve(from, of, sent, service, answer));
+            simulation.after(pausedUntil - simulation.now(), () -> serve(from, of, sent, service, response));
             return;
         }
         if (from.side != side) {
@@ -254,8 +254,9 @@ final class SimulatedNode {
                 simulation.after(way, () -> {
                     if (from.side == side) {
                         from.run(of, () -> {
-                            boolean isFirst =
-                                    failure == null ? answer.complete(value) : answer.completeExceptionally(failure);
+                            boolean isFirst = failure == null
+                                    ? response.complete(value)
+                                    : response.completeExceptionally(failure);
                         });
                     }
                 });
@@ -415,10 +416,10 @@ final class SimulatedNode {
         }
         isAsking = true;
         Endpoint next = others.get(simulation.random(others.size(), 4, number)).getEndpoint();
-        var unused = call(next, () -> request.ask(simulation.nodes.get(next))).whenComplete((answer, failure) -> {
+        var unused = call(next, () -> request.ask(simulation.nodes.get(next))).whenComplete((response, failure) -> {
             isAsking = false;
-            if (answer != null) {
-                then.accept(answer);
+            if (response != null) {
+                then.accept(response);
             }
         });
     }

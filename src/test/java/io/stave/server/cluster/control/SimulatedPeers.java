@@ -31,7 +31,7 @@ final class SimulatedPeers {
     private static final class Peer {
         private long lastResponse;
         private boolean hasResponded;
-        private boolean isAsked;
+        private boolean pollInFlight;
         private @Nullable NodeReport reported;
     }
 
@@ -62,12 +62,12 @@ final class SimulatedPeers {
     }
 
     private void ask(PeerId peer, Peer known) {
-        if (known.isAsked) {
+        if (known.pollInFlight) {
             return;
         }
-        known.isAsked = true;
+        known.pollInFlight = true;
         var unused = node.introduceTo(peer).whenComplete((reported, failure) -> {
-            known.isAsked = false;
+            known.pollInFlight = false;
             if (reported != null && reported.epochs().number() == node.epochs.number()) {
                 known.lastResponse = node.simulation.now();
                 known.hasResponded = true;

@@ -68,18 +68,18 @@ final class SimulatedRecovery {
 
     private <T> CompletableFuture<Map<PeerId, T>> ask(
             Iterable<PeerId> nodes, Function<SimulatedNode, CompletableFuture<T>> request) {
-        Map<PeerId, T> answers = new LinkedHashMap<>();
+        Map<PeerId, T> responses = new LinkedHashMap<>();
         List<CompletableFuture<?>> all = new ArrayList<>();
         for (PeerId one : nodes) {
             SimulatedNode other = simulation.nodes.get(one.getEndpoint());
-            all.add(node.call(one.getEndpoint(), () -> request.apply(other)).handle((answer, failure) -> {
+            all.add(node.call(one.getEndpoint(), () -> request.apply(other)).handle((response, failure) -> {
                 if (failure == null) {
-                    answers.put(one, answer);
+                    responses.put(one, response);
                 }
                 return null;
             }));
         }
-        return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new)).thenApply(done -> answers);
+        return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new)).thenApply(done -> responses);
     }
 
     private CompletableFuture<Boolean> proceed(

@@ -402,12 +402,12 @@ record SimulationSchedule(long seed, List<Event> events) {
             if (nodes.size() == 1 || !lost.isEmpty()) {
                 return;
             }
-            List<SimulatedNode> most = voters.subList(0, voters.size() / 2 + 1).stream()
+            List<SimulatedNode> majority = voters.subList(0, voters.size() / 2 + 1).stream()
                     .map(voter -> simulation.nodes.get(voter.getEndpoint()))
                     .toList();
-            if (simulation.checks.isLeftWithout(most)) {
-                lost.addAll(most);
-                most.forEach(SimulatedNode::stop);
+            if (simulation.checks.isLeftWithout(majority)) {
+                lost.addAll(majority);
+                majority.forEach(SimulatedNode::stop);
                 simulation.after(8_000, this::recover);
             }
         }

@@ -24,10 +24,10 @@ class AppenderTest extends TestLeader {
             new Put(KEY, new byte[1], null, Command.in(TimeUnit.MINUTES.toMillis(1)), Condition.ABSENT, false));
 
     private CompletableFuture<Attempt<Outcome>> appendAndApplyAfter(long seconds) {
-        CompletableFuture<Attempt<Outcome>> answer = appender.append(TransactionCodec.encode(LOCK), LOCK);
+        CompletableFuture<Attempt<Outcome>> response = appender.append(TransactionCodec.encode(LOCK), LOCK);
         nanos += TimeUnit.SECONDS.toNanos(seconds);
         ((Proposal) log.remove().getDone()).applied(Attempt.done(new Outcome(true, -1, List.of())));
-        return answer;
+        return response;
     }
 
     /** The next leader may have granted the lock to another client by now. */
@@ -44,8 +44,8 @@ class AppenderTest extends TestLeader {
     void writePastItsDeadlineIsNotAppendedToTheRaftLog() {
         byte[] entry = TransactionCodec.encode(LOCK);
         TransactionCodec.expire(entry, 1);
-        CompletableFuture<Attempt<Outcome>> answer = appender.append(entry, LOCK);
+        CompletableFuture<Attempt<Outcome>> response = appender.append(entry, LOCK);
         assertEquals(0, log.size());
-        assertEquals(Attempt.retry(), answer.join());
+        assertEquals(Attempt.retry(), response.join());
     }
 }

@@ -11,9 +11,9 @@ class FeatureVersionsTest {
     /** Otherwise a leader of that release would treat all nodes as newer than itself. */
     @Test
     void legacyFeatureVersionFieldIsCappedWhenEncoding() {
-        Struct said = FeatureVersions.encode(FeatureVersions.LATEST);
-        assertEquals(2, Fields.number(said, "forms"));
-        assertEquals(FeatureVersions.LATEST, FeatureVersions.decode(said));
+        Struct message = FeatureVersions.encode(FeatureVersions.LATEST);
+        assertEquals(2, Fields.number(message, "forms"));
+        assertEquals(FeatureVersions.LATEST, FeatureVersions.decode(message));
     }
 
     @Test

@@ -103,8 +103,8 @@ class JRaftInternalsTest {
 
     @Test
     void syntheticVoteRequestRaisesTheRaftTerm() {
-        RequestVoteResponse answer = (RequestVoteResponse) JRaftInternals.raiseTerm(node, context, 1L << 32);
-        assertEquals(1L << 32, answer.getTerm());
+        RequestVoteResponse response = (RequestVoteResponse) JRaftInternals.raiseTerm(node, context, 1L << 32);
+        assertEquals(1L << 32, response.getTerm());
         assertEquals(State.STATE_FOLLOWER, node.getNodeState());
     }
 
@@ -133,7 +133,8 @@ class JRaftInternalsTest {
                                 at,
                                 request,
                                 60_000,
-                                (answer, failure) -> responded.complete(answer != null && reply.complete(answer)));
+                                (response, failure) ->
+                                        responded.complete(response != null && reply.complete(response)));
                         return responded.join();
                     });
             return assertInstanceOf(RequestVoteResponse.class, reply.join()).getGranted();

@@ -119,12 +119,12 @@ class RaftLogTest {
                 long changes = model.subMap(from, true, Math.max(from, to + 1), false).values().stream()
                         .filter(entry -> entry.getType() == EntryType.ENTRY_TYPE_CONFIGURATION)
                         .count();
-                long told = 0;
+                long reported = 0;
                 for (long index = from; index <= to; index++) {
                     ConfigurationEntry known = members.get(index);
-                    told += known.getId().getIndex() == index ? 1 : 0;
+                    reported += known.getId().getIndex() == index ? 1 : 0;
                 }
-                assertEquals(changes, told);
+                assertEquals(changes, reported);
                 check(model, first, last, log);
             }
             model.headMap(first).clear();

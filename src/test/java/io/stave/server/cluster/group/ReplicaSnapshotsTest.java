@@ -95,10 +95,10 @@ class ReplicaSnapshotsTest {
         GetFileRequest request = (GetFileRequest) arguments[1];
         @SuppressWarnings("unchecked")
         RpcResponseClosure<GetFileResponse> closure = (RpcResponseClosure<GetFileResponse>) arguments[3];
-        if (FileService.getInstance().handleGetFile(request, null) instanceof GetFileResponse answer
-                && bytesUntilFailure.addAndGet(-answer.getData().size()) >= 0) {
-            sent.addAndGet(answer.getData().size());
-            closure.setResponse(answer);
+        if (FileService.getInstance().handleGetFile(request, null) instanceof GetFileResponse response
+                && bytesUntilFailure.addAndGet(-response.getData().size()) >= 0) {
+            sent.addAndGet(response.getData().size());
+            closure.setResponse(response);
             closure.run(Status.OK());
         } else {
             closure.run(new Status(RaftError.EINTERNAL, "lost"));
@@ -220,7 +220,8 @@ class ReplicaSnapshotsTest {
                 .setName("../outside")
                 .setMeta(LocalFileMeta.getDefaultInstance())
                 .build();
-        FileTransfer arrived = new FileTransfer(receiver.partialDirectory(20), (request, answer) -> {}, bytes -> bytes);
+        FileTransfer arrived =
+                new FileTransfer(receiver.partialDirectory(20), (request, response) -> {}, bytes -> bytes);
         Files.write(arrived.path(RemoteFile.of(outside)), new byte[1]);
         LocalSnapshotPbMeta table = LocalSnapshotPbMeta.newBuilder()
                 .setMeta(SnapshotMeta.newBuilder().setLastIncludedIndex(20).setLastIncludedTerm(1))

@@ -76,7 +76,7 @@ class ReplicaStateMachineTest {
     @Test
     void writeIsReadableWhenItIsAcknowledged() {
         List<Long> applied = new ArrayList<>();
-        var unused = proposal.result().thenAccept(answer -> applied.add(replica.applied()));
+        var unused = proposal.result().thenAccept(response -> applied.add(replica.applied()));
         apply(PUT);
         assertEquals(List.of(1L), applied);
     }

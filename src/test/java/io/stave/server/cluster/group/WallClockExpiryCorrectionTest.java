@@ -48,9 +48,9 @@ class WallClockExpiryCorrectionTest extends TestLeader {
 
     private void applyNext() {
         Task entry = log.remove();
-        Attempt<Outcome> answer = replica.apply(replica.applied() + 1, entry.getData());
+        Attempt<Outcome> response = replica.apply(replica.applied() + 1, entry.getData());
         replica.commit();
-        ((Proposal) entry.getDone()).applied(answer);
+        ((Proposal) entry.getDone()).applied(response);
     }
 
     private void applyAll() {

@@ -52,7 +52,7 @@ class MessengerTest {
         messenger.send(message("3"));
         assertEquals(1, requests.size());
         assertEquals("1", sent(0));
-        callbacks.get(0).accept(null, new IOException("it does not answer"));
+        callbacks.get(0).accept(null, new IOException("no response"));
         assertEquals("2 3", sent(1));
         callbacks.get(1).accept(BytesValue.getDefaultInstance(), null); // the response of a release without pub/sub
         assertEquals(2, requests.size());
@@ -79,7 +79,7 @@ class MessengerTest {
             messenger.send(message(text));
         }
         for (int i = 0; i < callbacks.size(); i++) {
-            callbacks.get(i).accept(null, new IOException("it does not answer"));
+            callbacks.get(i).accept(null, new IOException("no response"));
         }
         assertTrue(requests.size() < 40, requests.size() + " requests");
     }

@@ -64,7 +64,7 @@ class ProcedureClientTest extends TestNodes {
                     return calls.get(0).isRepeated()
                             ? home.call(calls, deadline())
                             : firstTime.apply(calls).thenApply(done -> {
-                                throw Proposal.unknown("the test loses it");
+                                throw Proposal.unknown("injected response loss");
                             });
                 });
         return new String(
@@ -143,12 +143,12 @@ class ProcedureClientTest extends TestNodes {
                     monotonicOffsetNanos += method.getName().equals("schedule") ? TimeUnit.MINUTES.toNanos(3) : 0;
                     return method.invoke(home.machine(), arguments);
                 });
-        CompletableFuture<Object> answer = Retry.until(
+        CompletableFuture<Object> response = Retry.until(
                 Deadline.ofRequest(frozen),
                 () -> CompletableFuture.completedFuture(
                         tries.getAndIncrement() == 0 ? Attempt.retry() : Attempt.done("sent")),
                 () -> Proposal.unknown("too late"));
-        assertThrows(CompletionException.class, answer::join);
+        assertThrows(CompletionException.class, response::join);
         assertEquals(1, tries.get());
     }
 

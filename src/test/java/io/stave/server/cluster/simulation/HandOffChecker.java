@@ -93,7 +93,7 @@ final class HandOffChecker {
             if (before.stream()
                     .noneMatch(write -> write.entry.index() > known || write.entry.group() != entry.group())) {
                 throw new Violation("a hand-off was rejected although no newer write exists; result "
-                        + entry.answer().get().result().number() + " at entry " + entry.index() + ": " + request + " "
+                        + entry.attempt().get().result().number() + " at entry " + entry.index() + ": " + request + " "
                         + handOff + " " + known);
             }
             return;

@@ -39,13 +39,13 @@ final class History {
     static final Value MOVED = Value.of(new byte[0], null, 0, Value.NEVER, 0);
 
     /** A log entry caused by a client, with its outcome. */
-    record Applied(Group group, long index, ServiceTransaction transaction, Attempt<Outcome> answer) {
+    record Applied(Group group, long index, ServiceTransaction transaction, Attempt<Outcome> attempt) {
 
         /** Whether the transaction was fully applied. */
         boolean isDone() {
-            return answer instanceof Attempt.Done
-                    && answer.get().applied()
-                    && answer.get().result().done();
+            return attempt instanceof Attempt.Done
+                    && attempt.get().applied()
+                    && attempt.get().result().done();
         }
 
         long appended() {
@@ -133,10 +133,10 @@ final class History {
                 byte[] entry = log.entry(index).data();
                 if (entry != null) {
                     ServiceTransaction transaction = TransactionCodec.read(entry);
-                    Attempt<Outcome> answer = replica.apply(index, ByteBuffer.wrap(entry));
+                    Attempt<Outcome> attempt = replica.apply(index, ByteBuffer.wrap(entry));
                     replica.commit();
-                    if (!answer.failedWith(Reason.MOVED)) {
-                        note(new Applied(group, index, transaction, answer), replica);
+                    if (!attempt.failedWith(Reason.MOVED)) {
+                        note(new Applied(group, index, transaction, attempt), replica);
                     }
                 }
                 group.add(replica.time());

@@ -271,17 +271,17 @@ final class Process {
 
         @Override
         public CompletableFuture<Struct> ask(Endpoint to, String what, Struct fields) {
-            CompletableFuture<Struct> answer = new CompletableFuture<>();
+            CompletableFuture<Struct> response = new CompletableFuture<>();
             Struct request =
                     fields.toBuilder().putFields("request", Fields.value(what)).build();
             call(to, request, REQUEST_TIMEOUT_MILLIS, (reply, failure) -> {
                 if (reply instanceof Struct reported) {
-                    answer.complete(reported);
+                    response.complete(reported);
                 } else {
-                    answer.completeExceptionally(new ServiceException(Reason.UNAVAILABLE, "no response: " + failure));
+                    response.completeExceptionally(new ServiceException(Reason.UNAVAILABLE, "no response: " + failure));
                 }
             });
-            return answer;
+            return response;
         }
 
         @Override
@@ -428,10 +428,10 @@ final class Process {
         long requestedAt = simulatedHost.nanos();
         long until = link.until(request, millis, requestedAt);
         boolean[] isOver = new boolean[1];
-        PeerLink.Callback once = (answer, failure) -> {
+        PeerLink.Callback once = (response, failure) -> {
             if (!isOver[0]) {
                 isOver[0] = true;
-                callback.accept(answer, failure);
+                callback.accept(response, failure);
             }
         };
         after(

@@ -106,7 +106,7 @@ final class ResponseChecker {
     }
 
     private void checkWrite(Request request, Outcome outcome, Applied entry) {
-        Outcome real = entry.answer().get();
+        Outcome real = entry.attempt().get();
         boolean isEqual = outcome.applied() == real.applied()
                 && outcome.failed() == real.failed()
                 && outcome.results().size() == real.results().size();

@@ -166,8 +166,8 @@ final class SimulatedHost {
 
             @Override
             public <T extends @Nullable Object> void completeOnTimeout(
-                    CompletableFuture<T> answer, long millis, T otherwise) {
-                schedule(millis, () -> answer.complete(otherwise));
+                    CompletableFuture<T> response, long millis, T otherwise) {
+                schedule(millis, () -> response.complete(otherwise));
             }
 
             @Override

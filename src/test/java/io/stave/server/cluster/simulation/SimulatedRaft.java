@@ -499,13 +499,13 @@ final class SimulatedRaft extends NodeImpl {
                 readers.computeIfAbsent(index, unused -> new ArrayList<>()).add(end);
             }
         };
-        PeerId asked = leader;
+        PeerId knownLeader = leader;
         if (role == State.STATE_LEADER) {
             after(host.delay(), () -> confirm(known));
-        } else if (asked == null) {
+        } else if (knownLeader == null) {
             after(host.delay(), () -> known.accept(-1));
         } else {
-            send(asked, other -> other.confirm(index -> other.send(self, unused -> known.accept(index))));
+            send(knownLeader, other -> other.confirm(index -> other.send(self, unused -> known.accept(index))));
         }
     }
 

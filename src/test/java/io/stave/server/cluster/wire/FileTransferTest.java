@@ -73,17 +73,17 @@ class FileTransferTest {
         long reader = FileService.getInstance()
                 .addReader(new LocalDirReader(source.getParent().toString()));
         return new FileTransfer(
-                target, (request, answer) -> respond(request.setReaderId(reader), answer), bytes -> bytes);
+                target, (request, response) -> respond(request.setReaderId(reader), response), bytes -> bytes);
     }
 
     private void respond(GetFileRequest.Builder request, RpcResponseClosure<GetFileResponse> closure) {
-        Message answer = FileService.getInstance().handleGetFile(request.build(), null);
-        if (answer instanceof ErrorResponse error) {
+        Message response = FileService.getInstance().handleGetFile(request.build(), null);
+        if (response instanceof ErrorResponse error) {
             closure.run(new Status(error.getErrorCode(), error.getErrorMsg()));
         } else if (sent >= failAfter) {
             closure.run(new Status(RaftError.EINTERNAL, "lost"));
         } else {
-            GetFileResponse data = (GetFileResponse) answer;
+            GetFileResponse data = (GetFileResponse) response;
             sent += data.getData().size();
             closure.setResponse(data);
             closure.run(Status.OK());
@@ -209,7 +209,7 @@ class FileTransferTest {
 
     @Test
     void cancelStopsTheTransfer() {
-        FileTransfer transfer = new FileTransfer(target, (request, answer) -> {}, bytes -> bytes);
+        FileTransfer transfer = new FileTransfer(target, (request, response) -> {}, bytes -> bytes);
         var canceller = new Thread(transfer::cancel);
         canceller.start();
         assertThrows(CancellationException.class, () -> transfer.download(wanted));

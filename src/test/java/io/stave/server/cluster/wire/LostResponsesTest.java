@@ -171,14 +171,14 @@ class LostResponsesTest {
 
     /** Offers a snapshot that cannot be fetched. */
     private boolean hasSnapshot(long leadersTerm, long index, long term) {
-        Message answer = send(InstallSnapshotRequest.newBuilder()
+        Message response = send(InstallSnapshotRequest.newBuilder()
                 .setGroupId(follower.node.getGroupId())
                 .setServerId("127.0.0.1:1")
                 .setPeerId(follower.name.toString())
                 .setTerm(leadersTerm)
                 .setMeta(SnapshotMeta.newBuilder().setLastIncludedIndex(index).setLastIncludedTerm(term))
                 .setUri("remote://127.0.0.1:1/1"));
-        return answer instanceof InstallSnapshotResponse installed && installed.getSuccess();
+        return response instanceof InstallSnapshotResponse installed && installed.getSuccess();
     }
 
     private Message send(Message.Builder request) {
@@ -189,7 +189,7 @@ class LostResponsesTest {
                     follower.name.getEndpoint(),
                     request.build(),
                     60_000,
-                    (answer, failure) -> responded.complete(answer != null && reply.complete(answer)));
+                    (response, failure) -> responded.complete(response != null && reply.complete(response)));
             return responded.join();
         });
         return reply.join();

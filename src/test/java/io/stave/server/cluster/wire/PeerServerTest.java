@@ -49,7 +49,7 @@ class PeerServerTest {
             assertTrue(link.isRouted(), "relaying requires a routed link");
             Struct join = Fields.of("request", ControlPlane.JOIN);
             CompletableFuture<Throwable> failure = new CompletableFuture<>();
-            link.call("127.0.0.1:" + other.getLocalPort(), join, 0, 60_000, (answer, why) -> failure.complete(why));
+            link.call("127.0.0.1:" + other.getLocalPort(), join, 0, 60_000, (response, why) -> failure.complete(why));
             assertNotNull(failure.get(1, TimeUnit.MINUTES));
             assertFalse(link.isUp(), "the node should close the connection");
             listener.shutdown();

@@ -41,7 +41,7 @@ class RelayTest {
                 connection.startHandshake();
                 link.ready().get();
                 CompletableFuture<Throwable> failure = new CompletableFuture<>();
-                between.relay(at.toString(), Struct.getDefaultInstance(), 0, (answer, why) -> failure.complete(why));
+                between.relay(at.toString(), Struct.getDefaultInstance(), 0, (response, why) -> failure.complete(why));
                 assertInstanceOf(NotExecutedException.class, failure.getNow(null));
             }
         }

@@ -31,13 +31,13 @@ public final class SimulatedLink {
      * @param sentAt when the request was sent
      * @param remoteNanos the remote time at which the response was sent
      */
-    public void answered(Message answer, long sentAt, long remoteNanos, long localNanos, PeerLink.Callback callback) {
+    public void answered(Message response, long sentAt, long remoteNanos, long localNanos, PeerLink.Callback callback) {
         boolean isLate = clock.isLate(remoteNanos - accepted, sentAt, localNanos);
         clock.observe(remoteNanos - accepted, localNanos);
         if (isLate) {
-            callback.accept(null, new LateResponseException(answer));
+            callback.accept(null, new LateResponseException(response));
         } else {
-            callback.accept(answer, null);
+            callback.accept(response, null);
         }
     }
 

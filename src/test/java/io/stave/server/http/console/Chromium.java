@@ -29,7 +29,7 @@ final class Chromium implements AutoCloseable {
 
     private final Process process;
     private final String address;
-    private final BlockingQueue<String> answers = new LinkedBlockingQueue<>();
+    private final BlockingQueue<String> responses = new LinkedBlockingQueue<>();
     private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
     private @Nullable WebSocket page;
     private int last;
@@ -47,7 +47,7 @@ final class Chromium implements AutoCloseable {
                 .toList();
     }
 
-    static boolean isThere() {
+    static boolean isInstalled() {
         return !programs().isEmpty();
     }
 
@@ -81,7 +81,7 @@ final class Chromium implements AutoCloseable {
                 return new Chromium(process, found.group(1));
             }
         }
-        throw new IOException("Chromium has ended with " + process.exitValue());
+        throw new IOException("Chromium exited with code " + process.exitValue());
     }
 
     /** Opens a page with the given viewport size. */
@@ -103,7 +103,7 @@ final class Chromium implements AutoCloseable {
                     public @Nullable CompletionStage<?> onText(WebSocket from, CharSequence part, boolean isLast) {
                         text.append(part);
                         if (isLast) {
-                            (text.indexOf("{\"id\":") == 0 ? answers : events).add(text.toString());
+                            (text.indexOf("{\"id\":") == 0 ? responses : events).add(text.toString());
                             text.setLength(0);
                         }
                         from.request(1);
@@ -124,11 +124,11 @@ final class Chromium implements AutoCloseable {
     /** {@return the script's string result, JSON-escaped} */
     String run(String script) throws IOException, InterruptedException {
         String text = script.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
-        String answer = send(
+        String response = send(
                 "Runtime.evaluate", "\"awaitPromise\":true,\"returnByValue\":true,\"expression\":\"" + text + "\"");
-        Matcher value = Pattern.compile("\"value\":\"((?:[^\"\\\\]|\\\\.)*)\"").matcher(answer);
-        if (answer.contains("\"exceptionDetails\"") || !value.find()) {
-            throw new AssertionError(answer);
+        Matcher value = Pattern.compile("\"value\":\"((?:[^\"\\\\]|\\\\.)*)\"").matcher(response);
+        if (response.contains("\"exceptionDetails\"") || !value.find()) {
+            throw new AssertionError(response);
         }
         return value.group(1);
     }
@@ -140,13 +140,13 @@ final class Chromium implements AutoCloseable {
         }
         page.sendText("{\"id\":" + id + ",\"method\":\"" + method + "\",\"params\":{" + parameters + "}}", true)
                 .join();
-        return next(answers);
+        return next(responses);
     }
 
     private static String next(BlockingQueue<String> messages) throws IOException, InterruptedException {
         String message = messages.poll(60, TimeUnit.SECONDS);
         if (message == null) {
-            throw new IOException("the page does not answer");
+            throw new IOException("the page did not respond");
         }
         return message;
     }

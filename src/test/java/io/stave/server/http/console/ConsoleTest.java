@@ -135,7 +135,7 @@ class ConsoleTest {
     }
 
     @Test
-    void pageLoadsWithoutThirdPartyResources() throws IOException, InterruptedException {
+    void webConsoleLoadsWithoutThirdPartyResources() throws IOException, InterruptedException {
         HttpResponse<String> page = get("");
         assertEquals(200, page.statusCode());
         assertEquals(
@@ -151,15 +151,15 @@ class ConsoleTest {
     }
 
     @Test
-    void everyRouteUsedByTheScriptExists() throws IOException, InterruptedException {
+    void everyRouteCalledByTheWebConsoleExists() throws IOException, InterruptedException {
         for (String route : find("'((?:api|kv)/[a-z0-9/]*)", get("console.js").body())) {
-            String answer = get(route).body();
-            assertFalse(answer.contains("\"NOT_FOUND\""), route + ": " + answer);
+            String response = get(route).body();
+            assertFalse(response.contains("\"NOT_FOUND\""), route + ": " + response);
         }
     }
 
     @Test
-    void everyElementUsedByTheScriptExists() throws IOException, InterruptedException {
+    void everyElementIdUsedByTheWebConsoleScriptExists() throws IOException, InterruptedException {
         String page = get("").body();
         for (String id : find("\\$\\('([a-z-]+)'\\)", get("console.js").body())) {
             assertTrue(page.contains("id=\"" + id + "\""), id);
@@ -168,8 +168,8 @@ class ConsoleTest {
 
     /** Server and browser run in their own network namespace, because browsers send traffic on their own. */
     @Test
-    void keyCanBeEditedOnAPhone() throws Exception {
-        assumeTrue(Chromium.isThere(), "skipped: there is no Chromium on this machine");
+    void webConsoleCanEditAKeyOnAPhoneSizedScreen() throws Exception {
+        assumeTrue(Chromium.isInstalled(), "skipped: Chromium is not installed");
         Outcome visit;
         try {
             visit = ChildJvm.run(List.of(
@@ -187,7 +187,7 @@ class ConsoleTest {
                     Visit.class.getName(),
                     directory.toString()));
         } catch (IOException e) {
-            assumeTrue(false, "skipped: there is no unshare on this machine");
+            assumeTrue(false, "skipped: unshare is not installed");
             return;
         }
         assumeFalse(visit.err().startsWith("unshare: "), "skipped: " + visit.err());

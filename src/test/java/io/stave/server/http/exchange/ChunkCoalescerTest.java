@@ -47,7 +47,7 @@ class ChunkCoalescerTest {
     }
 
     @Test
-    void chunksReceivedTogetherAreCoalesced() {
+    void smallHttpBodyChunksReceivedTogetherAreCoalesced() {
         send("PUT /kv/a HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n");
         assertInstanceOf(HttpRequest.class, channel.readInbound());
         inBody = true;
@@ -84,9 +84,9 @@ class ChunkCoalescerTest {
     }
 
     @Test
-    void unterminatedHeadersAreAlwaysCounted() {
+    void incompleteHeadersAndTrailersCountAgainstTheMemoryBudget() {
         send("GET / HTTP/1.1\r\n\r\nGET / HTTP/1.1\r\n" + "a:b\r\n".repeat(100));
-        assertTrue(memory.reserved() > 10_000, "of a second request that has come with the first");
+        assertTrue(memory.reserved() > 10_000, "the headers of a pipelined request should be counted");
         send("\r\n");
         assertEquals(0, memory.reserved());
         send("PUT / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\n");

@@ -63,9 +63,9 @@ class Http2LimitsTest {
         channel.releaseOutbound();
     }
 
-    private int sendByteByByte(int stream, int most) {
+    private int sendByteByByte(int stream, int maxFrames) {
         int count = 0;
-        while (count < most && handler.connection().stream(stream) != null) {
+        while (count < maxFrames && handler.connection().stream(stream) != null) {
             send(0, 0, stream, "a".getBytes(StandardCharsets.US_ASCII));
             count++;
         }
@@ -74,25 +74,25 @@ class Http2LimitsTest {
 
     /** A frame with a one-byte payload uses more than 100 bytes of memory. */
     @Test
-    void bodyInTinyFramesIsAbortedWhenMemoryRunsOut() {
+    void http2StreamWithTinyFramesIsAbortedWhenMemoryRunsOut() {
         int count = sendByteByByte(1, 60_000);
         assertTrue(count < 10_000, "took " + count);
         assertTrue(channel.isOpen());
         Http2Stream other = handler.connection().stream(3);
-        assertNotNull(other, "others go on");
+        assertNotNull(other, "other streams should stay open");
         assertTrue(limits.count());
-        assertEquals(0, memory.reserved(), "it was given back");
+        assertEquals(0, memory.reserved(), "the memory should be released");
     }
 
     @Test
-    void framesCountOnlyUntilConsumed() {
+    void consumedHttp2FramesReleaseTheirMemory() {
         taking = true;
         assertEquals(60_000, sendByteByByte(1, 60_000));
         assertEquals(0, memory.reserved());
     }
 
     @Test
-    void largeFramesEnableLargeReads() {
+    void largeHttp2FramesSwitchTheConnectionToLargeReads() {
         assertFalse(limits.areLong());
         send(0, 0, 1, new byte[10_000]);
         assertTrue(limits.areLong());

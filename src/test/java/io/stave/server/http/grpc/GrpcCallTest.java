@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class GrpcCallTest {
 
     @Test
-    void unknownFieldsAreDiscarded() {
+    void unknownProtobufFieldsAreDiscarded() {
         UnknownFieldSet.Builder unknown = UnknownFieldSet.newBuilder();
         for (int number = 100; number < 1_000; number++) {
             unknown.addField(number, Field.newBuilder().addVarint(1).build());
@@ -41,9 +41,9 @@ class GrpcCallTest {
     }
 
     @Test
-    void tooManyOperationsAreRejectedBeforeAllocation() {
+    void grpcBatchWithTooManyOperationsIsRejectedWhileParsing() {
         assertEquals(10_000, parsedOperations(10_000));
-        HttpException refusal = assertThrows(HttpException.class, () -> parsedOperations(500_000));
-        assertEquals("BATCH_TOO_LONG", refusal.code());
+        HttpException error = assertThrows(HttpException.class, () -> parsedOperations(500_000));
+        assertEquals("BATCH_TOO_LONG", error.code());
     }
 }

@@ -61,12 +61,12 @@ public final class GrpcClient implements AutoCloseable {
     }
 
     private static <Q extends Message, A extends Message> MethodDescriptor<Q, A> method(
-            MethodType type, String name, Q question, A answer) {
+            MethodType type, String name, Q request, A result) {
         return MethodDescriptor.<Q, A>newBuilder()
                 .setType(type)
                 .setFullMethodName(name.contains("/") ? name : "stave.v1.Store/" + name)
-                .setRequestMarshaller(new ProtoMarshaller<>(question))
-                .setResponseMarshaller(new ProtoMarshaller<>(answer))
+                .setRequestMarshaller(new ProtoMarshaller<>(request))
+                .setResponseMarshaller(new ProtoMarshaller<>(result))
                 .build();
     }
 
@@ -74,26 +74,26 @@ public final class GrpcClient implements AutoCloseable {
         return CallOptions.DEFAULT.withDeadlineAfter(60, TimeUnit.SECONDS);
     }
 
-    public <Q extends Message, A extends Message> A call(String name, Q question, A answer) {
+    public <Q extends Message, A extends Message> A call(String name, Q request, A result) {
         return ClientCalls.blockingUnaryCall(
-                channel, method(MethodType.UNARY, name, question, answer), options(), question);
+                channel, method(MethodType.UNARY, name, request, result), options(), request);
     }
 
-    <Q extends Message, A extends Message> Iterator<A> read(String name, Q question, A answer) {
+    <Q extends Message, A extends Message> Iterator<A> read(String name, Q request, A result) {
         return ClientCalls.blockingServerStreamingCall(
-                channel, method(MethodType.SERVER_STREAMING, name, question, answer), options(), question);
+                channel, method(MethodType.SERVER_STREAMING, name, request, result), options(), request);
     }
 
     public <Q extends Message, A extends Message> StreamObserver<Q> send(
-            String name, Q question, A answer, StreamObserver<A> to) {
+            String name, Q request, A result, StreamObserver<A> to) {
         return ClientCalls.asyncClientStreamingCall(
-                channel.newCall(method(MethodType.CLIENT_STREAMING, name, question, answer), options()), to);
+                channel.newCall(method(MethodType.CLIENT_STREAMING, name, request, result), options()), to);
     }
 
-    <Q extends Message, A extends Message> StreamObserver<Q> talk(
-            String name, Q question, A answer, StreamObserver<A> to) {
+    <Q extends Message, A extends Message> StreamObserver<Q> openBidiStream(
+            String name, Q request, A result, StreamObserver<A> to) {
         return ClientCalls.asyncBidiStreamingCall(
-                channel.newCall(method(MethodType.BIDI_STREAMING, name, question, answer), options()), to);
+                channel.newCall(method(MethodType.BIDI_STREAMING, name, request, result), options()), to);
     }
 
     /** Uploads a value in chunks. */
@@ -103,17 +103,17 @@ public final class GrpcClient implements AutoCloseable {
 
     /** Uploads a value in chunks, running {@code beforeEnd} when the server has received nearly all of it. */
     CompletableFuture<PutResponse> upload(UploadRequest first, byte[] value, int pieces, Runnable beforeEnd) {
-        CompletableFuture<PutResponse> answer = new CompletableFuture<>();
+        CompletableFuture<PutResponse> result = new CompletableFuture<>();
         StreamObserver<UploadRequest> out = send(
                 "Upload", UploadRequest.getDefaultInstance(), PutResponse.getDefaultInstance(), new StreamObserver<>() {
                     @Override
                     public void onNext(PutResponse response) {
-                        answer.complete(response);
+                        result.complete(response);
                     }
 
                     @Override
                     public void onError(Throwable failure) {
-                        answer.completeExceptionally(failure);
+                        result.completeExceptionally(failure);
                     }
 
                     @Override
@@ -125,12 +125,12 @@ public final class GrpcClient implements AutoCloseable {
                     .setData(ByteString.copyFrom(value, from, Math.min(pieces, value.length - from)))
                     .build());
         }
-        while (!answer.isDone() && !((ClientCallStreamObserver<UploadRequest>) out).isReady()) {
+        while (!result.isDone() && !((ClientCallStreamObserver<UploadRequest>) out).isReady()) {
             Thread.onSpinWait();
         }
         beforeEnd.run();
         out.onCompleted();
-        return answer;
+        return result;
     }
 
     /** Returns a trailer of a failed call. */

@@ -77,14 +77,14 @@ class GrpcRightsTest {
         return new GrpcClient(server.httpPort(), "authorization", "Bearer " + access.create(grant));
     }
 
-    private static void assertRefused(GrpcClient client, Map<String, Message> calls) {
+    private static void assertRejected(GrpcClient client, Map<String, Message> calls) {
         calls.forEach((method, request) -> {
-            StatusRuntimeException refusal = assertThrows(
+            StatusRuntimeException error = assertThrows(
                     StatusRuntimeException.class,
                     () -> client.read(method, request, PutResponse.getDefaultInstance())
                             .next(),
                     method);
-            assertEquals(Code.PERMISSION_DENIED, refusal.getStatus().getCode(), method + ": " + refusal);
+            assertEquals(Code.PERMISSION_DENIED, error.getStatus().getCode(), method + ": " + error);
         });
     }
 
@@ -92,15 +92,15 @@ class GrpcRightsTest {
         UploadRequest first = UploadRequest.newBuilder()
                 .setPut(PutRequest.getDefaultInstance())
                 .build();
-        CompletionException refusal = assertThrows(CompletionException.class, () -> client.upload(first, new byte[0], 1)
+        CompletionException error = assertThrows(CompletionException.class, () -> client.upload(first, new byte[0], 1)
                 .join());
-        return ((StatusRuntimeException) refusal.getCause()).getStatus().getCode();
+        return ((StatusRuntimeException) error.getCause()).getStatus().getCode();
     }
 
     @Test
     void readTokenCannotWrite() throws IOException {
         try (GrpcClient reader = client(new Grant("reader", Right.READ, null))) {
-            assertRefused(reader, CHANGES);
+            assertRejected(reader, CHANGES);
             assertEquals(Code.PERMISSION_DENIED, upload(reader));
         }
     }
@@ -108,7 +108,9 @@ class GrpcRightsTest {
     /** A page is about 3 MB and is read only after the client has consumed the previous one. */
     @Test
     void listStreamEndsWhenItsTokenIsRevoked() throws IOException {
-        assertFalse(access.create(new Grant("another", Right.READ, null)).isEmpty(), "or nobody needs a token");
+        assertFalse(
+                access.create(new Grant("another", Right.READ, null)).isEmpty(),
+                "without a second token, revoking would disable authentication");
         for (int i = 0; i < 60; i++) {
             byte[] key = new byte[NamespacedKey.MAX_LENGTH];
             key[0] = (byte) i;
@@ -131,8 +133,8 @@ class GrpcRightsTest {
     @Test
     void namespaceTokenIsRejectedInOtherNamespaces() throws IOException {
         try (GrpcClient shop = client(new Grant("shop", Right.ADMIN, Namespace.of("shop")))) {
-            assertRefused(shop, CHANGES);
-            assertRefused(shop, READS);
+            assertRejected(shop, CHANGES);
+            assertRejected(shop, READS);
             assertEquals(Code.PERMISSION_DENIED, upload(shop));
         }
     }

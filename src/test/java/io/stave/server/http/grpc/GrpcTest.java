@@ -101,11 +101,11 @@ class GrpcTest {
         return get(GetRequest.newBuilder().setKey(bytes(key))).getEntry();
     }
 
-    private static StatusRuntimeException assertRefused(Code status, String error, Runnable call) {
-        StatusRuntimeException refusal = assertThrows(StatusRuntimeException.class, call::run);
-        assertEquals(status, refusal.getStatus().getCode(), refusal.toString());
-        assertEquals(error, GrpcClient.trailer(refusal, "stave-error"), refusal.toString());
-        return refusal;
+    private static StatusRuntimeException assertRejected(Code status, String error, Runnable call) {
+        StatusRuntimeException rejection = assertThrows(StatusRuntimeException.class, call::run);
+        assertEquals(status, rejection.getStatus().getCode(), rejection.toString());
+        assertEquals(error, GrpcClient.trailer(rejection, "stave-error"), rejection.toString());
+        return rejection;
     }
 
     @Test
@@ -137,7 +137,7 @@ class GrpcTest {
     }
 
     @Test
-    void hashIsReturnedAsJsonWithItsContentType() throws IOException {
+    void redisHashIsReturnedAsJsonOverGrpc() throws IOException {
         try (RawClient redis = new RawClient(server.redisPort())) {
             assertEquals(":1", redis.call("HSET", "hash", "name", "lamp"));
         }
@@ -152,14 +152,14 @@ class GrpcTest {
     }
 
     @Test
-    void conditionsPreventLostUpdates() {
+    void conditionalPutFailsIfItsPreconditionDoesNotHold() {
         Condition absent = Condition.newBuilder().setExists(false).build();
         long version = put(putRequest("c", "mine").setCondition(absent)).getVersion();
-        StatusRuntimeException refusal = assertRefused(
+        StatusRuntimeException rejection = assertRejected(
                 Code.ABORTED,
                 "PRECONDITION_FAILED",
                 () -> put(putRequest("c", "theirs").setCondition(absent)));
-        assertEquals(Long.toString(version), GrpcClient.trailer(refusal, "stave-version"));
+        assertEquals(Long.toString(version), GrpcClient.trailer(rejection, "stave-version"));
         put(putRequest("c", "next").setCondition(Condition.newBuilder().setVersion(version)));
         assertEquals("next", get("c").getValue().toStringUtf8());
 
@@ -167,15 +167,15 @@ class GrpcTest {
         assertTrue(client.call("Delete", delete, DeleteResponse.getDefaultInstance())
                         .getVersion()
                 > version);
-        assertRefused(
+        assertRejected(
                 Code.NOT_FOUND,
                 "KEY_NOT_FOUND",
                 () -> client.call("Delete", delete, DeleteResponse.getDefaultInstance()));
-        assertRefused(Code.NOT_FOUND, "KEY_NOT_FOUND", () -> get("c"));
+        assertRejected(Code.NOT_FOUND, "KEY_NOT_FOUND", () -> get("c"));
     }
 
     @Test
-    void idempotentRequestExecutesOnce() {
+    void requestsWithTheSameIdempotencyKeyExecuteOnce() {
         AddRequest add = AddRequest.newBuilder()
                 .setKey(bytes("n"))
                 .setBy(-3)
@@ -185,12 +185,12 @@ class GrpcTest {
         assertEquals(-3, first.getSum());
         assertEquals(first, client.call("Add", add, AddResponse.getDefaultInstance()));
         assertEquals("-3", get("n").getValue().toStringUtf8());
-        assertRefused(
+        assertRejected(
                 Code.FAILED_PRECONDITION,
                 "IDEMPOTENCY_KEY_REUSED",
                 () -> client.call("Add", add.toBuilder().setBy(1).build(), AddResponse.getDefaultInstance()));
         put(putRequest("word", "x"));
-        assertRefused(
+        assertRejected(
                 Code.FAILED_PRECONDITION,
                 "NOT_A_NUMBER",
                 () -> client.call(
@@ -224,7 +224,7 @@ class GrpcTest {
 
         put(putRequest("b3", "now there"));
         batch.setOperations(0, Operation.newBuilder().setKey(bytes("b1")).setPut(bytes("y")));
-        assertRefused(
+        assertRejected(
                 Code.ABORTED,
                 "PRECONDITION_FAILED",
                 () -> client.call("Batch", batch.build(), BatchResponse.getDefaultInstance()));
@@ -232,7 +232,7 @@ class GrpcTest {
         BatchRequest unclear = BatchRequest.newBuilder()
                 .addOperations(Operation.newBuilder().setKey(bytes("b1")).setDelete(false))
                 .build();
-        assertRefused(
+        assertRejected(
                 Code.INVALID_ARGUMENT,
                 "INVALID_REQUEST",
                 () -> client.call("Batch", unclear, BatchResponse.getDefaultInstance()));
@@ -249,7 +249,7 @@ class GrpcTest {
     }
 
     @Test
-    void listSpansMultiplePages() {
+    void listReturnsAllKeysAcrossMultiplePages() {
         for (int from = 0; from < 2_500; from += 500) {
             BatchRequest.Builder batch = BatchRequest.newBuilder().setNamespace("lists");
             for (int i = from; i < from + 500; i++) {
@@ -287,7 +287,7 @@ class GrpcTest {
     }
 
     @Test
-    void valuesOfAnyLengthRoundTrip() {
+    void valuesOfAnyLengthRoundTripThroughUploadAndDownload() {
         for (int length : new int[] {0, 10, 300_000, 1 << 20, (5 << 20) + 7}) {
             for (int pieces : new int[] {70_001, 1 << 20}) {
                 byte[] value = new byte[length];
@@ -313,8 +313,8 @@ class GrpcTest {
                                 .setOffset(2_000_000)
                                 .setLength(100))
                         .length);
-        assertRefused(Code.FAILED_PRECONDITION, "VALUE_TOO_LONG", () -> get("long"));
-        assertRefused(
+        assertRejected(Code.FAILED_PRECONDITION, "VALUE_TOO_LONG", () -> get("long"));
+        assertRejected(
                 Code.OUT_OF_RANGE,
                 "NO_SUCH_RANGE",
                 () -> download(
@@ -322,21 +322,21 @@ class GrpcTest {
     }
 
     @Test
-    void doomedUploadIsRejectedEarly() {
+    void uploadWithAFailedPreconditionIsRejected() {
         put(putRequest("taken", "x"));
         UploadRequest first = UploadRequest.newBuilder()
                 .setPut(PutRequest.newBuilder()
                         .setKey(bytes("taken"))
                         .setCondition(Condition.newBuilder().setExists(false)))
                 .build();
-        CompletableFuture<PutResponse> answer = client.upload(first, new byte[8 << 20], 1 << 18);
-        assertRefused(Code.ABORTED, "PRECONDITION_FAILED", () -> await(answer));
+        CompletableFuture<PutResponse> result = client.upload(first, new byte[8 << 20], 1 << 18);
+        assertRejected(Code.ABORTED, "PRECONDITION_FAILED", () -> await(result));
         assertEquals("x", get("taken").getValue().toStringUtf8());
     }
 
-    private static void await(CompletableFuture<PutResponse> answer) {
+    private static void await(CompletableFuture<PutResponse> result) {
         try {
-            answer.join();
+            result.join();
         } catch (CompletionException e) {
             throw (StatusRuntimeException) e.getCause();
         }
@@ -344,15 +344,15 @@ class GrpcTest {
 
     /** Otherwise two clients could both be told that they created the key. */
     @Test
-    void uploadConditionIsCheckedAtCommit() {
+    void uploadPreconditionIsCheckedAgainAtCommit() {
         UploadRequest first = UploadRequest.newBuilder()
                 .setPut(PutRequest.newBuilder()
                         .setKey(bytes("lock"))
                         .setCondition(Condition.newBuilder().setExists(false)))
                 .build();
-        CompletableFuture<PutResponse> answer =
+        CompletableFuture<PutResponse> result =
                 client.upload(first, new byte[3 << 20], 1 << 18, () -> put(putRequest("lock", "other")));
-        assertRefused(Code.ABORTED, "PRECONDITION_FAILED", () -> await(answer));
+        assertRejected(Code.ABORTED, "PRECONDITION_FAILED", () -> await(result));
         assertEquals("other", get("lock").getValue().toStringUtf8());
     }
 
@@ -362,14 +362,14 @@ class GrpcTest {
                 .setPut(PutRequest.newBuilder().setKey(bytes("cut off")))
                 .setLength(3)
                 .build();
-        CompletableFuture<PutResponse> answer = client.upload(first, new byte[2], 1);
-        assertRefused(Code.INVALID_ARGUMENT, "INVALID_REQUEST", () -> await(answer));
-        assertRefused(Code.NOT_FOUND, "KEY_NOT_FOUND", () -> get("cut off"));
+        CompletableFuture<PutResponse> result = client.upload(first, new byte[2], 1);
+        assertRejected(Code.INVALID_ARGUMENT, "INVALID_REQUEST", () -> await(result));
+        assertRejected(Code.NOT_FOUND, "KEY_NOT_FOUND", () -> get("cut off"));
     }
 
     /** All client and server versions must interoperate: lines may be added to the file but never changed. */
     @Test
-    void fieldNumbersNeverChange() throws IOException {
+    void protobufFieldNumbersNeverChange() throws IOException {
         StringBuilder fields = new StringBuilder();
         Stave.getDescriptor().getEnumTypes().forEach(type -> type.getValues()
                 .forEach(value -> fields.append(value.getFullName() + " = " + value.getNumber() + "\n")));
@@ -392,7 +392,7 @@ class GrpcTest {
     }
 
     @Test
-    void watchStreamsChanges() {
+    void watchStreamsChangesAndResumesFromACursor() {
         WatchRequest.Builder request = WatchRequest.newBuilder().setNamespace("watched");
         Iterator<WatchResponse> messages = client.read("Watch", request.build(), WatchResponse.getDefaultInstance());
         String cursor = messages.next().getCursor();
@@ -411,40 +411,40 @@ class GrpcTest {
         GetRequest.Builder request =
                 GetRequest.newBuilder().setNamespace("busy").setKey(bytes("k"));
         long began = System.nanoTime();
-        assertRefused(Code.NOT_FOUND, "KEY_NOT_FOUND", () -> get(request));
-        StatusRuntimeException refusal;
+        assertRejected(Code.NOT_FOUND, "KEY_NOT_FOUND", () -> get(request));
+        StatusRuntimeException rejection;
         int more = 0; // One more is admitted per second.
         do {
-            refusal = assertThrows(StatusRuntimeException.class, () -> get(request));
-        } while (refusal.getStatus().getCode() == Code.NOT_FOUND
+            rejection = assertThrows(StatusRuntimeException.class, () -> get(request));
+        } while (rejection.getStatus().getCode() == Code.NOT_FOUND
                 && ++more <= (System.nanoTime() - began) / 1_000_000_000);
-        StatusRuntimeException last = refusal;
-        assertRefused(Code.RESOURCE_EXHAUSTED, "TOO_MANY_REQUESTS", () -> {
+        StatusRuntimeException last = rejection;
+        assertRejected(Code.RESOURCE_EXHAUSTED, "TOO_MANY_REQUESTS", () -> {
             throw last;
         });
-        assertEquals("1000", GrpcClient.trailer(refusal, "grpc-retry-pushback-ms"));
+        assertEquals("1000", GrpcClient.trailer(rejection, "grpc-retry-pushback-ms"));
     }
 
     @Test
     void invalidRequestsAreRejected() {
-        assertRefused(
+        assertRejected(
                 Code.INVALID_ARGUMENT,
                 "INVALID_NAMESPACE",
                 () -> get(GetRequest.newBuilder().setNamespace("ä ö")));
-        assertRefused(
+        assertRejected(
                 Code.INVALID_ARGUMENT,
                 "VALUE_TOO_LONG",
                 () -> put(putRequest("k", "").setValue(ByteString.copyFrom(new byte[(1 << 20) + 1]))));
-        assertRefused(
+        assertRejected(
                 Code.INVALID_ARGUMENT,
                 "VALUE_TOO_LONG",
                 () -> put(putRequest("k", "").setValue(ByteString.copyFrom(new byte[3 << 20]))));
-        assertRefused(
+        assertRejected(
                 Code.UNIMPLEMENTED,
                 "NOT_FOUND",
                 () -> client.call("Make", GetRequest.getDefaultInstance(), GetResponse.getDefaultInstance()));
         try (GrpcClient page = new GrpcClient(server.httpPort(), "origin", "http://evil.example")) {
-            assertRefused(
+            assertRejected(
                     Code.PERMISSION_DENIED,
                     "FOREIGN_ORIGIN",
                     () -> page.call("Get", GetRequest.getDefaultInstance(), GetResponse.getDefaultInstance()));
@@ -459,20 +459,20 @@ class GrpcTest {
                 HealthCheckResponse.getDefaultInstance());
         assertEquals(ServingStatus.SERVING, health.getStatus());
 
-        CompletableFuture<ServerReflectionResponse> answer = new CompletableFuture<>();
-        StreamObserver<ServerReflectionRequest> out = client.talk(
+        CompletableFuture<ServerReflectionResponse> result = new CompletableFuture<>();
+        StreamObserver<ServerReflectionRequest> out = client.openBidiStream(
                 "grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
                 ServerReflectionRequest.getDefaultInstance(),
                 ServerReflectionResponse.getDefaultInstance(),
                 new StreamObserver<>() {
                     @Override
                     public void onNext(ServerReflectionResponse response) {
-                        answer.complete(response);
+                        result.complete(response);
                     }
 
                     @Override
                     public void onError(Throwable failure) {
-                        answer.completeExceptionally(failure);
+                        result.completeExceptionally(failure);
                     }
 
                     @Override
@@ -481,7 +481,7 @@ class GrpcTest {
         out.onNext(ServerReflectionRequest.newBuilder()
                 .setFileContainingSymbol("stave.v1.Store.Get")
                 .build());
-        assertEquals(1, answer.get().getFileDescriptorResponse().getFileDescriptorProtoCount());
+        assertEquals(1, result.get().getFileDescriptorResponse().getFileDescriptorProtoCount());
         out.onCompleted();
     }
 }

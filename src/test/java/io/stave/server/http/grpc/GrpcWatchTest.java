@@ -43,7 +43,7 @@ class GrpcWatchTest {
     }
 
     @Test
-    void shutdownEndsTheStreamWithUnavailable() {
+    void shutdownEndsAWatchStreamWithUnavailable() {
         Server server = TestServer.in(directory).start();
         try (GrpcClient client = new GrpcClient(server.httpPort())) {
             Iterator<WatchResponse> messages;
@@ -59,7 +59,7 @@ class GrpcWatchTest {
     }
 
     @Test
-    void messagesReportTheLagOfTheFeed() throws IOException {
+    void watchResponsesReportTheChangeFeedLag() throws IOException {
         try (StandaloneService store = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of());
                 FrontEnds server = new FrontEnds(lagging(store, 2_500), new AccessControl(directory));
                 GrpcClient client = new GrpcClient(server.httpPort())) {
@@ -79,7 +79,7 @@ class GrpcWatchTest {
     }
 
     @Test
-    void largePageIsSplitAndOnlyItsLastMessageAdvancesTheCursor() {
+    void largeWatchPageIsSplitAndOnlyItsLastPartAdvancesTheCursor() {
         try (Server server = TestServer.in(directory).start();
                 GrpcClient client = new GrpcClient(server.httpPort())) {
             String start = watch(client, "").next().getCursor();

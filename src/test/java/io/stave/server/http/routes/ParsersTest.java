@@ -124,7 +124,7 @@ class ParsersTest {
     }
 
     @Test
-    void batchStringsDecodeToTheIntendedBytes() {
+    void jsonEscapesInBatchKeysAndValuesDecodeToUtf8() {
         for (long seed = 0; seed < SEEDS; seed++) {
             Random random = new Random(seed);
             List<byte[]> expected = new ArrayList<>();
@@ -153,7 +153,7 @@ class ParsersTest {
     }
 
     @Test
-    void malformedBatchesAreRejected() {
+    void fuzzedBatchJsonIsParsedOrRejectedAsAClientError() {
         byte[] whole =
                 ("{\"operations\":[{\"op\":\"put\",\"key\":\"ä\ud83d\ude00\",\"value\":1.5,\"ttl\":\"1h\",\"if\":7},"
                                 + "{\"op\":\"delete\",\"key64\":\"_w\"}]}")
@@ -173,16 +173,15 @@ class ParsersTest {
     @Test
     void invalidJsonGivesAReadableError() {
         for (String json : List.of("[{\"value\":NaN}]", "// mine\n[]", "[{\"op\":\"put\"", "[{'op':1}]")) {
-            String refusal =
-                    assertThrows(HttpException.class, () -> parse(json)).getMessage();
+            String error = assertThrows(HttpException.class, () -> parse(json)).getMessage();
             assertTrue(
-                    refusal.matches("this is not JSON: it (ends too early|cannot be read), in line 1, column \\d+"),
-                    refusal);
+                    error.matches("this is not JSON: it (ends too early|cannot be read), in line 1, column \\d+"),
+                    error);
         }
     }
 
     @Test
-    void loneSurrogateIsRejectedWithItsPosition() {
+    void unpairedUnicodeSurrogateIsRejectedWithItsPosition() {
         for (String half : List.of("\\ud83d", "\\ude00", "\\ude00\\ud83d", "\\ud83dx")) {
             String put = "[{\"op\":\"delete\",\"key\":\"a\"},{\"op\":\"put\",\"key\":\"%s\",\"value\":\"%s\"}]";
             String key = assertThrows(HttpException.class, () -> parse(put.formatted("ab" + half, "")))
@@ -197,14 +196,14 @@ class ParsersTest {
         // Invalid UTF-8 that lenient parsers accept, such as a lone surrogate or an overlong NUL.
         for (byte[] bytes : List.of(new byte[] {-19, -96, -67}, new byte[] {-64, -128}, new byte[] {-28})) {
             String json = "[{\"op\":\"delete\",\"key\":\"" + new String(bytes, ISO_8859_1) + "\"}]";
-            HttpException refusal = assertThrows(
+            HttpException error = assertThrows(
                     HttpException.class, () -> BatchOperations.parse(Namespace.DEFAULT, json.getBytes(ISO_8859_1)));
-            assertTrue(refusal.getMessage().contains("byte 24 is invalid"), refusal.getMessage());
+            assertTrue(error.getMessage().contains("byte 24 is invalid"), error.getMessage());
         }
     }
 
     @Test
-    void urlsCanEncodeAnyBytes() {
+    void arbitraryKeyBytesRoundTripThroughUrlEncoding() {
         for (long seed = 0; seed < SEEDS; seed++) {
             Random random = new Random(seed);
             byte[] key = new byte[random.nextInt(9)];
@@ -231,7 +230,7 @@ class ParsersTest {
     }
 
     @Test
-    void rangesFollowTheRfc() {
+    void rangeHeaderIsParsedAsInRfc9110() {
         for (long seed = 0; seed < SEEDS; seed++) {
             Random random = new Random(seed);
             long length = 1 + random.nextInt(9);
@@ -259,7 +258,7 @@ class ParsersTest {
     }
 
     @Test
-    void entityTagListsMatchVersions() {
+    void etagListMatchesOnlyTheVersionsItContains() {
         for (long seed = 0; seed < SEEDS; seed++) {
             Random random = new Random(seed);
             long version = 1 + random.nextInt(5);
@@ -295,7 +294,7 @@ class ParsersTest {
 
     /** A different request with the same idempotency key must be rejected, not get the first response. */
     @Test
-    void requestDigestDependsOnEveryPart() {
+    void idempotencyDigestDistinguishesDifferentlySplitInput() {
         List<byte[]> digests = Stream.of(List.of("a", "bc"), List.of("ab", "c"), List.of("abc", ""))
                 .map(parts -> parts.stream().map(part -> part.getBytes(UTF_8)).toArray(byte[][]::new))
                 .map(parts -> KeyWriteHandler.idempotency(Namespace.DEFAULT, "name", "PUT", parts)

@@ -52,7 +52,7 @@ class ClusterKeyEventsTest {
 
     @Test
     @Tag("long")
-    void oneSettingEnablesEventsForAllShardsOnEveryNode(@TempDir Path directory) throws Exception {
+    void keyspaceEventsEnabledOnOneNodeApplyToAllNodesAndShards(@TempDir Path directory) throws Exception {
         String invitation = ClusterBootstrap.create(directory.resolve("0"), "127.0.0.1:" + NetworkTest.freePort());
         for (int i = 0; i < 2; i++) {
             int node = i;
@@ -69,10 +69,10 @@ class ClusterKeyEventsTest {
         assertEquals("+OK", call(0, "CONFIG", "SET", "notify-keyspace-events", "E$x"));
         until(() -> call(1, "CONFIG", "GET", "notify-keyspace-events").equals("[notify-keyspace-events, $xE]"));
         for (Server server : servers) {
-            try (RawClient ear = new RawClient(server.redisPort())) {
-                assertEquals("[psubscribe, *, :1]", ear.call("PSUBSCRIBE", "*"));
+            try (RawClient subscriber = new RawClient(server.redisPort())) {
+                assertEquals("[psubscribe, *, :1]", subscriber.call("PSUBSCRIBE", "*"));
                 for (int key = 0; key < KEYS; key++) {
-                    awaitEvents(ear, "key" + key);
+                    awaitEvents(subscriber, "key" + key);
                 }
             }
         }
@@ -84,16 +84,16 @@ class ClusterKeyEventsTest {
         assertEquals("+OK", call(0, "CONFIG", "SET", "notify-keyspace-events", "E$xg"));
         until(() -> call(1, "CONFIG", "GET", "notify-keyspace-events").contains("g$"));
         try (RawClient deletes = new RawClient(servers.get(0).redisPort());
-                RawClient ear = new RawClient(servers.get(0).redisPort())) {
+                RawClient subscriber = new RawClient(servers.get(0).redisPort())) {
             assertTrue(deletes.call("SUBSCRIBE", "__keyevent@0__:del").startsWith("[subscribe"));
-            assertEquals("[psubscribe, *, :1]", ear.call("PSUBSCRIBE", "*"));
+            assertEquals("[psubscribe, *, :1]", subscriber.call("PSUBSCRIBE", "*"));
             for (int key = 0; key < KEYS; key++) {
                 assertEquals("+OK", call(0, "SET", "key" + key, 1));
             }
             assertEquals("+OK", call(0, "FLUSHDB"));
             assertEquals(":0", call(0, "DBSIZE"));
             for (int key = 0; key < KEYS; key++) {
-                awaitEvents(ear, "key" + key);
+                awaitEvents(subscriber, "key" + key);
             }
             String reply = deletes.call("PING");
             assertTrue(reply.startsWith("[pong"), reply);
@@ -101,18 +101,20 @@ class ClusterKeyEventsTest {
     }
 
     /** Rewrites the key periodically, because a notification may be lost in a leader change. */
-    private void awaitEvents(RawClient ear, String key) {
-        AtomicInteger looks = new AtomicInteger();
+    private void awaitEvents(RawClient subscriber, String key) {
+        AtomicInteger polls = new AtomicInteger();
         Set<String> missing = new HashSet<>();
         List.of("set", "expired")
                 .forEach(event -> missing.add("[pmessage, *, __keyevent@0__:" + event + ", " + key + "]"));
         until(() -> {
             try {
-                if (looks.getAndIncrement() % POLLS_BETWEEN_WRITES == 0) {
+                if (polls.getAndIncrement() % POLLS_BETWEEN_WRITES == 0) {
                     String unused = call(0, "SET", key, 1, "PX", 1);
                 }
-                for (String heard = ear.call("PING"); !heard.startsWith("[pong"); heard = ear.read()) {
-                    missing.remove(heard);
+                for (String received = subscriber.call("PING");
+                        !received.startsWith("[pong");
+                        received = subscriber.read()) {
+                    missing.remove(received);
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException(e);

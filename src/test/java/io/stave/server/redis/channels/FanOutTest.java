@@ -68,7 +68,7 @@ class FanOutTest {
     }
 
     @Test
-    void messageCountsOnceForAllChannelsAndPatterns() {
+    void publishedMessageIsChargedToMemoryOnceForAllSubscribers() {
         for (int i = 0; i < 100; i++) {
             subscribe(SubscriptionKind.CHANNEL, "a");
             subscribe(SubscriptionKind.PATTERN, "[a" + i + "]");
@@ -84,7 +84,7 @@ class FanOutTest {
     }
 
     @Test
-    void messageMayBeSplitAtAnyOffset() {
+    void pubSubMessageCanBeWrittenInPiecesOfAnySize() {
         Subscriber subscriber = subscribe(SubscriptionKind.CHANNEL, "a");
         for (int pieceLength = 1; pieceLength < 40; pieceLength++) {
             publish("a", "hello");

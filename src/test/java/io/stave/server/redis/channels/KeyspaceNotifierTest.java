@@ -20,37 +20,37 @@ class KeyspaceNotifierTest {
     private Path directory;
 
     private Server server;
-    private RawClient ear;
+    private RawClient subscriber;
     private RawClient client;
 
     @BeforeEach
     void start() throws IOException {
         server = TestServer.in(directory).start();
-        ear = new RawClient(server.redisPort());
+        subscriber = new RawClient(server.redisPort());
         client = new RawClient(server.redisPort());
     }
 
     @AfterEach
     void stop() throws IOException {
-        ear.close();
+        subscriber.close();
         client.close();
         server.close();
     }
 
-    private void hears(String channel, String text) throws IOException {
-        assertEquals("[pmessage, __key*, " + channel + ", " + text + "]", ear.read());
+    private void assertEvent(String channel, String text) throws IOException {
+        assertEquals("[pmessage, __key*, " + channel + ", " + text + "]", subscriber.read());
     }
 
     @Test
-    void eachCommandEmitsItsEvent() throws IOException {
-        client.play("""
+    void eachWriteCommandEmitsItsKeyspaceEvent() throws IOException {
+        client.assertReplies("""
                 CONFIG GET notify-keyspace-events => [notify-keyspace-events, ]
                 SET silent 1 => +OK
                 CONFIG SET notify-keyspace-events EA => +OK
                 CONFIG GET notify-keyspace-events => [notify-keyspace-events, AE]
                 CONFIG SET notify-keyspace-events En => -ERR CONFIG SET failed*
                 """);
-        assertEquals("[psubscribe, __key*, :1]", ear.call("PSUBSCRIBE", "__key*"));
+        assertEquals("[psubscribe, __key*, :1]", subscriber.call("PSUBSCRIBE", "__key*"));
         String[][] commands = {
             {"SET a 1", "set"},
             {"SET a 1 EX 100", "set expire"},
@@ -75,11 +75,11 @@ class KeyspaceNotifierTest {
             assertTrue(!client.call((Object[]) command[0].split(" ")).startsWith("-"), command[0]);
             for (String event : command[1].split(" ")) {
                 if (!event.isEmpty()) {
-                    hears("__keyevent@0__:" + event, "a");
+                    assertEvent("__keyevent@0__:" + event, "a");
                 }
             }
         }
-        client.play("""
+        client.assertReplies("""
                 CONFIG SET notify-keyspace-events Kg => +OK
                 SELECT 3 => +OK
                 SET a 1 => +OK
@@ -87,18 +87,18 @@ class KeyspaceNotifierTest {
                 COPY b c => :1
                 MOVE b 4 => :1
                 """);
-        hears("__keyspace@3__:a", "rename_from");
-        hears("__keyspace@3__:b", "rename_to");
-        hears("__keyspace@3__:c", "copy_to");
-        hears("__keyspace@3__:b", "move_from");
-        hears("__keyspace@4__:b", "move_to");
+        assertEvent("__keyspace@3__:a", "rename_from");
+        assertEvent("__keyspace@3__:b", "rename_to");
+        assertEvent("__keyspace@3__:c", "copy_to");
+        assertEvent("__keyspace@3__:b", "move_from");
+        assertEvent("__keyspace@4__:b", "move_to");
     }
 
     @Test
-    void flushPublishesNoEventPerKey() throws IOException {
-        client.play("CONFIG SET notify-keyspace-events Eg => +OK");
-        assertEquals("[psubscribe, __key*, :1]", ear.call("PSUBSCRIBE", "__key*"));
-        client.play("""
+    void flushEmitsNoKeyspaceEventPerKey() throws IOException {
+        client.assertReplies("CONFIG SET notify-keyspace-events Eg => +OK");
+        assertEquals("[psubscribe, __key*, :1]", subscriber.call("PSUBSCRIBE", "__key*"));
+        client.assertReplies("""
                 MSET a 1 b 2 => +OK
                 FLUSHDB => +OK
                 SET c 3 => +OK
@@ -107,37 +107,37 @@ class KeyspaceNotifierTest {
                 SET last 4 => +OK
                 DEL last => :1
                 """);
-        hears("__keyevent@0__:del", "last");
+        assertEvent("__keyevent@0__:del", "last");
     }
 
     @Test
-    void preexistingKeysEmitExpiryEvents() throws IOException {
-        assertEquals("[psubscribe, __key*, :1]", ear.call("PSUBSCRIBE", "__key*"));
-        client.play("SET soon 1 PX 4000 => +OK");
-        client.play("CONFIG SET notify-keyspace-events Ex => +OK");
-        hears("__keyevent@0__:expired", "soon");
+    void keysWrittenBeforeEventsWereEnabledEmitExpiryEvents() throws IOException {
+        assertEquals("[psubscribe, __key*, :1]", subscriber.call("PSUBSCRIBE", "__key*"));
+        client.assertReplies("SET soon 1 PX 4000 => +OK");
+        client.assertReplies("CONFIG SET notify-keyspace-events Ex => +OK");
+        assertEvent("__keyevent@0__:expired", "soon");
     }
 
     @Test
     void expiryEventsAreEmittedAfterARestart() throws IOException {
-        client.play("""
+        client.assertReplies("""
                 SET before 1 PX 10000 => +OK
                 CONFIG SET notify-keyspace-events Ex => +OK
                 """);
         stop();
         start();
-        client.play("""
+        client.assertReplies("""
                 CONFIG GET notify-keyspace-events => [notify-keyspace-events, xE]
                 SET longer 1 PX 4000 => +OK
                 SET longer 2 EX 100 => +OK
                 SET gone 1 PX 4000 => +OK
                 DEL gone => :1
                 """);
-        assertEquals("[psubscribe, __key*, :1]", ear.call("PSUBSCRIBE", "__key*"));
+        assertEquals("[psubscribe, __key*, :1]", subscriber.call("PSUBSCRIBE", "__key*"));
         long earliest = System.currentTimeMillis() + 500;
         assertEquals("+OK", client.call("SET", "soon", 1, "PX", 500));
-        hears("__keyevent@0__:expired", "soon");
-        assertTrue(System.currentTimeMillis() >= earliest, "not before its time");
-        hears("__keyevent@0__:expired", "before");
+        assertEvent("__keyevent@0__:expired", "soon");
+        assertTrue(System.currentTimeMillis() >= earliest, "the key must not expire early");
+        assertEvent("__keyevent@0__:expired", "before");
     }
 }

@@ -32,20 +32,20 @@ class PubSubBrokerTest {
     private Path directory;
 
     private Server server;
-    private RawClient ear;
-    private RawClient mouth;
+    private RawClient subscriber;
+    private RawClient publisher;
 
     @BeforeEach
     void start() throws IOException {
         server = TestServer.in(directory).start();
-        ear = new RawClient(server.redisPort());
-        mouth = new RawClient(server.redisPort());
+        subscriber = new RawClient(server.redisPort());
+        publisher = new RawClient(server.redisPort());
     }
 
     @AfterEach
     void stop() throws IOException {
-        ear.close();
-        mouth.close();
+        subscriber.close();
+        publisher.close();
         server.close();
     }
 
@@ -63,13 +63,13 @@ class PubSubBrokerTest {
 
     @Test
     void channelAndPatternSubscribersReceiveMessages() throws IOException {
-        ear.play("""
+        subscriber.assertReplies("""
                 SUBSCRIBE news => [subscribe, news, :1]
                 SUBSCRIBE news => [subscribe, news, :1]
                 PSUBSCRIBE n?ws* => [psubscribe, n?ws*, :2]
                 SSUBSCRIBE news => [ssubscribe, news, :1]
                 """);
-        mouth.play("""
+        publisher.assertReplies("""
                 PUBLISH news hello => :2
                 PUBLISH news2 there => :1
                 PUBLISH other you => :0
@@ -82,23 +82,23 @@ class PubSubBrokerTest {
                 PUBSUB NUMPAT => :1
                 PUBSUB NONSENSE => -ERR unknown subcommand*
                 """);
-        assertEquals("[message, news, hello]", ear.read());
-        assertEquals("[pmessage, n?ws*, news, hello]", ear.read());
-        assertEquals("[pmessage, n?ws*, news2, there]", ear.read());
-        assertEquals("[smessage, news, shard]", ear.read());
-        ear.play("""
+        assertEquals("[message, news, hello]", subscriber.read());
+        assertEquals("[pmessage, n?ws*, news, hello]", subscriber.read());
+        assertEquals("[pmessage, n?ws*, news2, there]", subscriber.read());
+        assertEquals("[smessage, news, shard]", subscriber.read());
+        subscriber.assertReplies("""
                 UNSUBSCRIBE news => [unsubscribe, news, :1]
                 UNSUBSCRIBE => [unsubscribe, nil, :1]
                 PUNSUBSCRIBE => [punsubscribe, n?ws*, :0]
                 SUNSUBSCRIBE other => [sunsubscribe, other, :1]
                 """);
-        assertEquals(":0", mouth.call("PUBLISH", "news", "again"));
-        assertEquals("[sunsubscribe, news, :0]", ear.call("SUNSUBSCRIBE"));
+        assertEquals(":0", publisher.call("PUBLISH", "news", "again"));
+        assertEquals("[sunsubscribe, news, :0]", subscriber.call("SUNSUBSCRIBE"));
     }
 
     @Test
     void resp2SubscriberIsLimitedToPubSubCommands() throws IOException {
-        ear.play("""
+        subscriber.assertReplies("""
                 PING => +PONG
                 SUBSCRIBE a => [subscribe, a, :1]
                 PING => [pong, ]
@@ -107,23 +107,23 @@ class PubSubBrokerTest {
                 RESET => +RESET
                 GET a => nil
                 """);
-        assertEquals(":0", mouth.call("PUBLISH", "a", "x"));
-        ear.send(RawClient.command("SUBSCRIBE", "a"));
-        ear.send(RawClient.command("GET", "a"));
-        assertEquals("[subscribe, a, :1]", ear.read());
-        assertTrue(ear.read().startsWith("-ERR Can't execute"));
+        assertEquals(":0", publisher.call("PUBLISH", "a", "x"));
+        subscriber.send(RawClient.command("SUBSCRIBE", "a"));
+        subscriber.send(RawClient.command("GET", "a"));
+        assertEquals("[subscribe, a, :1]", subscriber.read());
+        assertTrue(subscriber.read().startsWith("-ERR Can't execute"));
     }
 
     @Test
     void resp3SubscriberMayRunAnyCommand() throws IOException {
-        assertTrue(ear.call("HELLO", 3).startsWith("{"));
-        ear.play("""
+        assertTrue(subscriber.call("HELLO", 3).startsWith("{"));
+        subscriber.assertReplies("""
                 SUBSCRIBE a => >[subscribe, a, :1]
                 SET k 1 => +OK
                 PUBLISH a self => :1
                 """);
-        assertEquals(">[message, a, self]", ear.read());
-        ear.play("""
+        assertEquals(">[message, a, self]", subscriber.read());
+        subscriber.assertReplies("""
                 MULTI => +OK
                 UNSUBSCRIBE a => +QUEUED
                 PUBLISH a x => +QUEUED
@@ -133,47 +133,47 @@ class PubSubBrokerTest {
     }
 
     @Test
-    void selfSubscribedPublisherGetsTheReplyFirst() throws IOException {
-        assertTrue(ear.call("HELLO", 3).startsWith("{"));
-        assertEquals(">[subscribe, a, :1]", ear.call("SUBSCRIBE", "a"));
+    void publisherSubscribedToItsChannelGetsTheReplyBeforeTheMessage() throws IOException {
+        assertTrue(subscriber.call("HELLO", 3).startsWith("{"));
+        assertEquals(">[subscribe, a, :1]", subscriber.call("SUBSCRIBE", "a"));
         String script = "redis.call('incr', 'k'); return redis.call('publish', 'a', 'x')";
         for (int i = 0; i < 100; i++) {
-            assertEquals(":1", ear.call("EVAL", script, 1, "k"));
-            assertEquals(">[message, a, x]", ear.read());
-            ear.play("MULTI => +OK\nINCR other => +QUEUED\nPUBLISH a y => +QUEUED");
-            assertEquals("[:" + (i + 1) + ", :1]", ear.call("EXEC"));
-            assertEquals(">[message, a, y]", ear.read());
+            assertEquals(":1", subscriber.call("EVAL", script, 1, "k"));
+            assertEquals(">[message, a, x]", subscriber.read());
+            subscriber.assertReplies("MULTI => +OK\nINCR other => +QUEUED\nPUBLISH a y => +QUEUED");
+            assertEquals("[:" + (i + 1) + ", :1]", subscriber.call("EXEC"));
+            assertEquals(">[message, a, y]", subscriber.read());
         }
     }
 
     @Test
-    void clientReplyOffDoesNotSuppressMessages() throws IOException {
-        ear.send(RawClient.command("CLIENT", "REPLY", "OFF"));
-        assertEquals("[subscribe, a, :1]", ear.call("SUBSCRIBE", "a"));
-        assertEquals(":1", mouth.call("PUBLISH", "a", "x"));
-        assertEquals("[message, a, x]", ear.read());
+    void clientReplyOffDoesNotSuppressPubSubMessages() throws IOException {
+        subscriber.send(RawClient.command("CLIENT", "REPLY", "OFF"));
+        assertEquals("[subscribe, a, :1]", subscriber.call("SUBSCRIBE", "a"));
+        assertEquals(":1", publisher.call("PUBLISH", "a", "x"));
+        assertEquals("[message, a, x]", subscriber.read());
     }
 
     /** Otherwise a cache would reload the value that it was told to invalidate. */
     @Test
-    void messageIsDeliveredAfterPrecedingWrites() throws IOException {
-        assertEquals("[subscribe, a, :1]", ear.call("SUBSCRIBE", "a"));
+    void publishedMessageIsDeliveredOnlyAfterEarlierWritesAreVisible() throws IOException {
+        assertEquals("[subscribe, a, :1]", subscriber.call("SUBSCRIBE", "a"));
         try (RawClient reader = new RawClient(server.redisPort())) {
             for (int i = 0; i < 100; i++) {
                 ByteArrayOutputStream both = new ByteArrayOutputStream();
                 both.writeBytes(RawClient.command("SET", "k", i));
                 both.writeBytes(RawClient.command("PUBLISH", "a", i));
-                mouth.send(both.toByteArray());
-                assertEquals("[message, a, " + i + "]", ear.read());
+                publisher.send(both.toByteArray());
+                assertEquals("[message, a, " + i + "]", subscriber.read());
                 assertEquals(Integer.toString(i), reader.call("GET", "k"));
             }
         }
     }
 
     @Test
-    void transactionMessagesAreDeliveredAfterCommit() throws IOException {
-        assertEquals("[subscribe, a, :1]", ear.call("SUBSCRIBE", "a"));
-        mouth.play("""
+    void messagesPublishedInATransactionAreDeliveredOnlyOnCommit() throws IOException {
+        assertEquals("[subscribe, a, :1]", subscriber.call("SUBSCRIBE", "a"));
+        publisher.assertReplies("""
                 MULTI => +OK
                 PUBLISH a dropped => +QUEUED
                 DISCARD => +OK
@@ -190,22 +190,24 @@ class PubSubBrokerTest {
                 PUBLISH a applied => +QUEUED
                 EXEC => [:2, :1]
                 """);
-        assertEquals("[message, a, alone]", ear.read());
-        assertEquals("[message, a, applied]", ear.read());
+        assertEquals("[message, a, alone]", subscriber.read());
+        assertEquals("[message, a, applied]", subscriber.read());
     }
 
     @Test
-    void scriptsCanPublishTheirResults() throws IOException {
-        assertEquals("[subscribe, a, :1]", ear.call("SUBSCRIBE", "a"));
+    void luaScriptsCanPublishMessages() throws IOException {
+        assertEquals("[subscribe, a, :1]", subscriber.call("SUBSCRIBE", "a"));
         String both = "redis.call('incr', KEYS[1]); return redis.call('publish', 'a', redis.call('get', KEYS[1]))";
-        assertEquals(":1", mouth.call("EVAL", both, 1, "k"));
-        assertEquals("[message, a, 1]", ear.read());
+        assertEquals(":1", publisher.call("EVAL", both, 1, "k"));
+        assertEquals("[message, a, 1]", subscriber.read());
         String endless = "redis.call('publish', 'a', 'never'); while true do redis.call('ping') end";
-        assertTrue(mouth.call("EVAL", endless, 0).contains("nothing was written"));
-        assertEquals(":1", mouth.call("EVAL", "return redis.call('publish', 'a', 'only')", 0));
-        assertEquals("[message, a, only]", ear.read());
-        assertTrue(mouth.call("EVAL", "return redis.call('subscribe', 'a')", 0).contains("not allowed from script"));
-        assertTrue(mouth.call("EVAL_RO", "return redis.call('publish', 'a', 'x')", 0)
+        assertTrue(publisher.call("EVAL", endless, 0).contains("nothing was written"));
+        assertEquals(":1", publisher.call("EVAL", "return redis.call('publish', 'a', 'only')", 0));
+        assertEquals("[message, a, only]", subscriber.read());
+        assertTrue(
+                publisher.call("EVAL", "return redis.call('subscribe', 'a')", 0).contains("not allowed from script"));
+        assertTrue(publisher
+                .call("EVAL_RO", "return redis.call('publish', 'a', 'x')", 0)
                 .contains("Write commands are not allowed"));
     }
 
@@ -218,54 +220,54 @@ class PubSubBrokerTest {
         String reader = access.create(new Grant("reader", Right.READ, orders));
         stop();
         start();
-        assertEquals("-NOAUTH Authentication required.", ear.call("SUBSCRIBE", "a"));
-        assertEquals("+OK", ear.call("AUTH", reader));
-        assertEquals("[psubscribe, *, :1]", ear.call("PSUBSCRIBE", "*"));
-        assertEquals("+OK", mouth.call("AUTH", all));
-        assertEquals(":0", mouth.call("PUBLISH", "a", "secret"));
-        assertEquals("+OK", mouth.call("SELECT", "orders"));
-        assertEquals(":1", mouth.call("PUBLISH", "a", "order"));
-        assertEquals("[pmessage, *, a, order]", ear.read());
+        assertEquals("-NOAUTH Authentication required.", subscriber.call("SUBSCRIBE", "a"));
+        assertEquals("+OK", subscriber.call("AUTH", reader));
+        assertEquals("[psubscribe, *, :1]", subscriber.call("PSUBSCRIBE", "*"));
+        assertEquals("+OK", publisher.call("AUTH", all));
+        assertEquals(":0", publisher.call("PUBLISH", "a", "secret"));
+        assertEquals("+OK", publisher.call("SELECT", "orders"));
+        assertEquals(":1", publisher.call("PUBLISH", "a", "order"));
+        assertEquals("[pmessage, *, a, order]", subscriber.read());
         try (RawClient everywhere = new RawClient(server.redisPort());
                 RawClient tenant = new RawClient(server.redisPort())) {
-            everywhere.play("AUTH " + all + " => +OK\nPSUBSCRIBE a* => [psubscribe, a*, :1]");
-            tenant.play("AUTH " + own + " => +OK");
+            everywhere.assertReplies("AUTH " + all + " => +OK\nPSUBSCRIBE a* => [psubscribe, a*, :1]");
+            tenant.assertReplies("AUTH " + own + " => +OK");
             // Nor may the tenant publish in the namespace of the client that subscribes to everything.
-            tenant.play("""
+            tenant.assertReplies("""
                     PUBLISH a mine => :1
                     PUBSUB NUMPAT => :1
                     SELECT default => +OK
                     PUBLISH a x => -NOPERM*
                     SUBSCRIBE a => -NOPERM*
                     """);
-            assertEquals("[pmessage, *, a, mine]", ear.read());
-            mouth.play("PUBLISH a all => :2");
+            assertEquals("[pmessage, *, a, mine]", subscriber.read());
+            publisher.assertReplies("PUBLISH a all => :2");
             assertEquals("[pmessage, a*, a, all]", everywhere.read());
-            tenant.play("AUTH " + reader + " => +OK\nPUBLISH a x => -NOPERM*");
+            tenant.assertReplies("AUTH " + reader + " => +OK\nPUBLISH a x => -NOPERM*");
         }
     }
 
     @Test
     void slowSubscriberIsDisconnectedWithoutBlockingOthers() throws Exception {
-        assertEquals("[subscribe, a, :1]", ear.call("SUBSCRIBE", "a"));
-        try (RawClient lazy = new RawClient(server.redisPort())) {
-            assertEquals("[subscribe, a, :1]", lazy.call("SUBSCRIBE", "a"));
+        assertEquals("[subscribe, a, :1]", subscriber.call("SUBSCRIBE", "a"));
+        try (RawClient slow = new RawClient(server.redisPort())) {
+            assertEquals("[subscribe, a, :1]", slow.call("SUBSCRIBE", "a"));
             String text = "x".repeat(1 << 20);
-            long most = 2 + 2 * (Subscriber.MAX_BACKLOG_BYTES >> 20);
-            int heard = 0;
+            long maxMessages = 2 + 2 * (Subscriber.MAX_BACKLOG_BYTES >> 20);
+            int received = 0;
             // The OS socket buffers of the slow subscriber add to the limit.
-            for (boolean isThere = true; isThere; heard++) {
-                assertTrue(heard < most + 100, "it is still there");
-                CompletableFuture<String> next = CompletableFuture.supplyAsync(() -> read(ear));
-                isThere = mouth.call("PUBLISH", "a", text).equals(":2");
+            for (boolean connected = true; connected; received++) {
+                assertTrue(received < maxMessages + 100, "the slow subscriber was never disconnected");
+                CompletableFuture<String> next = CompletableFuture.supplyAsync(() -> read(subscriber));
+                connected = publisher.call("PUBLISH", "a", text).equals(":2");
                 assertEquals("[message, a, " + text + "]", next.get());
             }
-            assertTrue(heard > Subscriber.MAX_BACKLOG_BYTES >> 20);
+            assertTrue(received > Subscriber.MAX_BACKLOG_BYTES >> 20);
             assertThrows(
                     Throwable.class,
                     () -> { // possibly in the middle of a message
                         while (true) {
-                            lazy.read();
+                            slow.read();
                         }
                     });
         }
@@ -273,24 +275,24 @@ class PubSubBrokerTest {
 
     /** The messages exceed the socket's buffers, so the commands arrive while one of them is partly sent. */
     @Test
-    void repliesDoNotInterruptALongMessage() throws IOException {
-        assertTrue(ear.call("HELLO", 3).startsWith("{"));
-        assertEquals(">[subscribe, a, :1]", ear.call("SUBSCRIBE", "a"));
+    void commandRepliesAreNotInterleavedWithALargePubSubMessage() throws IOException {
+        assertTrue(subscriber.call("HELLO", 3).startsWith("{"));
+        assertEquals(">[subscribe, a, :1]", subscriber.call("SUBSCRIBE", "a"));
         String text = "x".repeat(1 << 20);
         int count = (int) Math.min(12, Subscriber.MAX_BACKLOG_BYTES >> 21);
         for (int i = 0; i < count; i++) {
-            assertEquals(":1", mouth.call("PUBLISH", "a", text));
-            ear.send(RawClient.command("INCR", "k"));
+            assertEquals(":1", publisher.call("PUBLISH", "a", text));
+            subscriber.send(RawClient.command("INCR", "k"));
         }
         int replies = 0;
         for (int i = 0; i < 2 * count; i++) {
-            String next = ear.read();
+            String next = subscriber.read();
             assertTrue(next.equals(next.startsWith(":") ? ":" + ++replies : ">[message, a, " + text + "]"));
         }
         assertEquals(count, replies);
-        assertEquals(":1", mouth.call("PUBLISH", "a", "last"));
-        assertEquals(">[message, a, last]", ear.read());
-        assertEquals("+PONG", ear.call("PING"));
+        assertEquals(":1", publisher.call("PUBLISH", "a", "last"));
+        assertEquals(">[message, a, last]", subscriber.read());
+        assertEquals("+PONG", subscriber.call("PING"));
     }
 
     private static String read(RawClient client) {

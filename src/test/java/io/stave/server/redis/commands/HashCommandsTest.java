@@ -52,8 +52,8 @@ class HashCommandsTest {
     }
 
     @Test
-    void fields() throws IOException {
-        client.play("""
+    void hashCommandsSetGetAndDeleteFields() throws IOException {
+        client.assertReplies("""
                 HSET h a 1 b 2 => :2
                 HSET h a 3 c 4 c 5 => :1
                 HSET h a => -ERR wrong number of arguments for 'hset' command
@@ -87,8 +87,8 @@ class HashCommandsTest {
     }
 
     @Test
-    void numbers() throws IOException {
-        client.play("""
+    void hincrbyAndHincrbyfloatUpdateNumericFields() throws IOException {
+        client.assertReplies("""
                 HINCRBY h n 5 => :5
                 HINCRBY h n -7 => :-2
                 HINCRBY h n x => -ERR value is not an integer or out of range
@@ -106,7 +106,7 @@ class HashCommandsTest {
 
     @Test
     void genericKeyCommandsWorkOnHashes() throws IOException {
-        client.play("""
+        client.assertReplies("""
                 HSET h a 1 => :1
                 SET s 1 => +OK
                 TYPE h => +hash
@@ -180,7 +180,7 @@ class HashCommandsTest {
 
     @Test
     void hashesWorkInTransactionsAndResp3() throws IOException {
-        client.play("""
+        client.assertReplies("""
                 WATCH h => +OK
                 MULTI => +OK
                 HSET h a 1 b 2 => +QUEUED
@@ -207,7 +207,7 @@ class HashCommandsTest {
 
     @Test
     void hrandfieldReturnsRandomFields() throws IOException {
-        client.play("""
+        client.assertReplies("""
                 HRANDFIELD none => nil
                 HRANDFIELD none 3 => []
                 HSET h a 1 b 2 c 3 d 4 => :4
@@ -232,7 +232,7 @@ class HashCommandsTest {
 
     @Test
     void hscanReturnsAllFieldsAtOnce() throws IOException {
-        client.play("""
+        client.assertReplies("""
                 HSET h name lamp age 42 nick A => :3
                 HSCAN h 0 => [0, [name, lamp, age, 42, nick, A]]
                 HSCAN h 0 MATCH n* COUNT 1 => [0, [name, lamp, nick, A]]
@@ -249,8 +249,8 @@ class HashCommandsTest {
     void hashIsLimitedBySizeNotFieldCount() throws IOException {
         byte[] large = new byte[1_000_000];
         assertEquals(":1", client.call("HSET", "h", "large", large));
-        String refusal = client.call("HSET", "h", "more", new byte[50_000]);
-        assertTrue(refusal.startsWith("-ERR the hash would exceed 1048576 bytes"), refusal);
+        String error = client.call("HSET", "h", "more", new byte[50_000]);
+        assertTrue(error.startsWith("-ERR the hash would exceed 1048576 bytes"), error);
         assertEquals(":1", client.call("HLEN", "h"));
         assertTrue(client.call("HSET", "h", "more", new byte[2_000_000]).startsWith("-ERR string exceeds"));
 

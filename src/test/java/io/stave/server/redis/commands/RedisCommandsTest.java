@@ -50,8 +50,8 @@ class RedisCommandsTest {
     }
 
     @Test
-    void strings() throws IOException {
-        client.play("""
+    void stringCommandsBehaveAsInRedis() throws IOException {
+        client.assertReplies("""
                 GET a => nil
                 SET a 1 => +OK
                 GET a => 1
@@ -83,8 +83,8 @@ class RedisCommandsTest {
     }
 
     @Test
-    void setOptions() throws IOException {
-        client.play("""
+    void setSupportsConditionAndExpiryOptions() throws IOException {
+        client.assertReplies("""
                 SET a 1 XX => nil
                 SET a 1 NX => +OK
                 SET a 2 NX => nil
@@ -115,8 +115,8 @@ class RedisCommandsTest {
     }
 
     @Test
-    void counters() throws IOException {
-        client.play("""
+    void incrAndDecrCommandsBehaveAsInRedis() throws IOException {
+        client.assertReplies("""
                 INCR a => :1
                 INCRBY a 10 => :11
                 DECR a => :10
@@ -133,8 +133,8 @@ class RedisCommandsTest {
     }
 
     @Test
-    void keysAndExpiry() throws IOException {
-        client.play("""
+    void keyAndExpiryCommandsBehaveAsInRedis() throws IOException {
+        client.assertReplies("""
                 MSET a 1 b 2 c 3 => +OK
                 EXISTS a a x => :2
                 EXISTS a => :1
@@ -190,13 +190,13 @@ class RedisCommandsTest {
     }
 
     @Test
-    void longValuesAreSetAndRead() throws IOException {
+    void multiMegabyteValuesCanBeSetAndRead() throws IOException {
         String text = "0123456789abcdef".repeat(200_000);
         assertEquals("+OK", client.call("SET", "a", text, "EX", "100"));
         assertEquals(":" + text.length(), client.call("STRLEN", "a"));
         assertTrue(client.call("MGET", "a", "b", "a").equals("[" + text + ", nil, " + text + "]"));
         assertEquals(text.substring(1_048_570, 1_048_581), client.call("GETRANGE", "a", "1048570", "1048580"));
-        client.play("""
+        client.assertReplies("""
                 APPEND a x => -ERR string exceeds maximum allowed size*
                 SET a 1 NX => nil
                 TTL a => :~100
@@ -216,7 +216,7 @@ class RedisCommandsTest {
     }
 
     @Test
-    void scansFindAllKeys() throws IOException {
+    void scanAndKeysReturnAllMatchingKeys() throws IOException {
         Set<String> keys = new HashSet<>();
         for (int i = 0; i < 95; i++) {
             assertEquals("+OK", client.call("SET", "key" + i, "1"));
@@ -233,8 +233,8 @@ class RedisCommandsTest {
         } while (!cursor.equals("0"));
         assertEquals(keys, found);
         String elsewhere = client.call("SCAN", "0", "COUNT", "10").replaceAll("\\[|,.*", "");
-        client.play("SELECT 5 => +OK\nSCAN " + elsewhere + " => -ERR invalid cursor*\nSELECT 0 => +OK\n");
-        client.play("""
+        client.assertReplies("SELECT 5 => +OK\nSCAN " + elsewhere + " => -ERR invalid cursor*\nSELECT 0 => +OK\n");
+        client.assertReplies("""
                 KEYS key9? => [key90, key91, key92, key93, key94]
                 KEYS *[12]1 => [key11, key21]
                 SCAN 0 TYPE list => [0, []]
@@ -244,15 +244,15 @@ class RedisCommandsTest {
                 DBSIZE => :95
                 """);
         assertTrue(keys.contains(client.call("RANDOMKEY")));
-        client.play("""
+        client.assertReplies("""
                 FLUSHDB => +OK
                 RANDOMKEY => nil
                 """);
     }
 
     @Test
-    void transactions() throws IOException {
-        client.play("""
+    void multiExecAndDiscardBehaveAsInRedis() throws IOException {
+        client.assertReplies("""
                 MULTI => +OK
                 SET a 1 => +QUEUED
                 INCR a => +QUEUED
@@ -284,7 +284,7 @@ class RedisCommandsTest {
 
     @Test
     void execAbortsIfAWatchedKeyChanged() throws IOException {
-        client.play("""
+        client.assertReplies("""
                 WATCH a b => +OK
                 MULTI => +OK
                 SET c 1 => +QUEUED
@@ -315,8 +315,8 @@ class RedisCommandsTest {
     }
 
     @Test
-    void namespacesAreIsolated() throws IOException {
-        client.play("""
+    void selectSwitchesBetweenIsolatedNamespaces() throws IOException {
+        client.assertReplies("""
                 SET a 0 => +OK
                 SELECT 5 => +OK
                 GET a => nil
@@ -350,8 +350,8 @@ class RedisCommandsTest {
     }
 
     @Test
-    void connectionSetupCommands() throws IOException {
-        client.play("""
+    void connectionSetupCommandsOfClientLibrariesAreSupported() throws IOException {
+        client.assertReplies("""
                 PING => +PONG
                 PING hello => hello
                 ECHO hello => hello
@@ -403,8 +403,8 @@ class RedisCommandsTest {
     }
 
     @Test
-    void resp3UsesItsOwnTypes() throws IOException {
-        client.play("""
+    void resp3RepliesUseResp3NullMapAndVerbatimTypes() throws IOException {
+        client.assertReplies("""
                 HELLO 3 => {server=redis, version=7.2.4, proto=:3, id=:*
                 GET none => nil3
                 CONFIG GET maxmemory => {maxmemory=0}
@@ -418,7 +418,7 @@ class RedisCommandsTest {
     }
 
     @Test
-    void repliesCanBeSwitchedOff() throws IOException {
+    void clientReplyOffAndSkipSuppressReplies() throws IOException {
         client.send(RawClient.command("CLIENT", "REPLY", "OFF"));
         client.send(RawClient.command("SET", "a", "1"));
         assertEquals("+OK", client.call("CLIENT", "REPLY", "ON"));

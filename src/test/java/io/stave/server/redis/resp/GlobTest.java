@@ -23,7 +23,7 @@ class GlobTest {
     }
 
     @Test
-    void wildcardsAndClassesMatch() {
+    void globMatchesWildcardsAndCharacterClasses() {
         assertTrue(matches("user:*", "user:1"));
         assertTrue(matches("h?llo", "hallo"));
         assertFalse(matches("h?llo", "hllo"));
@@ -38,14 +38,14 @@ class GlobTest {
     }
 
     /** A backtracking reference implementation that follows the Redis manual. */
-    private static boolean plainly(String pattern, int at, String text, int place) {
+    private static boolean referenceMatch(String pattern, int at, String text, int place) {
         if (at == pattern.length()) {
             return place == text.length();
         }
         char mark = pattern.charAt(at);
         if (mark == '*') {
-            return plainly(pattern, at + 1, text, place)
-                    || place < text.length() && plainly(pattern, at, text, place + 1);
+            return referenceMatch(pattern, at + 1, text, place)
+                    || place < text.length() && referenceMatch(pattern, at, text, place + 1);
         }
         if (place == text.length()) {
             return false;
@@ -58,14 +58,15 @@ class GlobTest {
             boolean found = set.length() == 3 && set.charAt(1) == '-'
                     ? set.charAt(0) <= character && character <= set.charAt(2)
                     : set.indexOf(character) >= 0;
-            return found != not && plainly(pattern, end + 1, text, place + 1);
+            return found != not && referenceMatch(pattern, end + 1, text, place + 1);
         }
         int letter = mark == '\\' ? at + 1 : at;
-        return (mark == '?' || pattern.charAt(letter) == character) && plainly(pattern, letter + 1, text, place + 1);
+        return (mark == '?' || pattern.charAt(letter) == character)
+                && referenceMatch(pattern, letter + 1, text, place + 1);
     }
 
     @Test
-    void agreesWithAReferenceMatcher() {
+    void globAgreesWithAReferenceMatcherOnRandomInput() {
         Random random = new Random(SEED);
         String[] parts = {"a", "b", "c", "a", "b", "?", "*", "*", "[ab]", "[^a]", "[b-c]", "\\*", "\\a"};
         int matching = 0;
@@ -78,7 +79,7 @@ class GlobTest {
             for (int i = random.nextInt(8); i > 0; i--) {
                 text.append("abc*".charAt(random.nextInt(4)));
             }
-            boolean expected = plainly(pattern.toString(), 0, text.toString(), 0);
+            boolean expected = referenceMatch(pattern.toString(), 0, text.toString(), 0);
             assertEquals(expected, matches(pattern.toString(), text.toString()), pattern + " and " + text);
             matching += expected ? 1 : 0;
             if (expected) {
@@ -91,7 +92,7 @@ class GlobTest {
 
     /** Backtracking would take longer than the whole build. */
     @Test
-    void longPatternsAndKeysMatchQuickly() {
+    void pathologicalGlobPatternsDoNotBacktrackExponentially() {
         String key = "a".repeat(60_000);
         assertFalse(matches("*" + "a".repeat(16_000) + "b", key));
         assertFalse(matches("*a".repeat(8_000) + "b", key));

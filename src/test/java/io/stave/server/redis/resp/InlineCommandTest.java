@@ -38,7 +38,7 @@ class InlineCommandTest {
     }
 
     @Test
-    void quotedArgumentsRoundTrip() {
+    void quotedInlineCommandArgumentsRoundTrip() {
         Random random = new Random(SEED);
         for (int round = 0; round < 20_000; round++) {
             List<byte[]> words = new ArrayList<>();
@@ -64,7 +64,7 @@ class InlineCommandTest {
     }
 
     @Test
-    void anyLineParsesOrHasUnbalancedQuotes() {
+    void randomInlineCommandParsesOrFailsWithUnbalancedQuotes() {
         Random random = new Random(SEED);
         for (int round = 0; round < 100_000; round++) {
             byte[] line = new byte[random.nextInt(12)];

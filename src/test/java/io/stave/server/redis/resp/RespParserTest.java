@@ -63,7 +63,7 @@ class RespParserTest {
     }
 
     @Test
-    void inputMayBeSplitAtAnyOffset() {
+    void respInputParsesTheSameWhenSplitAtAnyOffset() {
         byte[] input = join(
                 RawClient.command("SET", "key", "value\r\n$3\r\n"),
                 RawClient.ascii("\r\n*0\r\nget 'a b' x\"\\x41\\n\" plain\r\n"),
@@ -79,14 +79,14 @@ class RespParserTest {
     }
 
     @Test
-    void anyNumberOfEmptyLinesIsSkipped() {
+    void emptyLinesBetweenCommandsAreSkipped() {
         byte[] input = RawClient.ascii("\r\n".repeat(100_000) + " \nPING\r\n\n");
         assertEquals(List.of("[PING]"), parse(parser(), input));
     }
 
     /** Any input yields a command, an incomplete command, or an error that closes the connection. */
     @Test
-    void corruptInputYieldsCommandsOrAnError() {
+    void corruptRespInputYieldsCommandsOrAProtocolError() {
         Random random = new Random(SEED);
         byte[] input = join(
                 RawClient.command("SET", "key", "v".repeat(100)),
@@ -113,22 +113,22 @@ class RespParserTest {
 
     @Test
     void excessiveLengthIsRejectedBeforeTheDataArrives() {
-        assertRefused("*2\r\n$3\r\nGET\r\n$9999999999999\r\n", "ERR Protocol error: invalid bulk length", false);
-        assertRefused("*1048577\r\n", "ERR Protocol error: invalid multibulk length", false);
-        assertRefused("a".repeat(70_000), "ERR Protocol error: too big inline request", false);
-        assertRefused("*11\r\n", "ERR Protocol error: unauthenticated multibulk length", true);
-        assertRefused("*2\r\n$3\r\nGET\r\n$16385\r\n", "ERR Protocol error: unauthenticated bulk length", true);
+        assertRejected("*2\r\n$3\r\nGET\r\n$9999999999999\r\n", "ERR Protocol error: invalid bulk length", false);
+        assertRejected("*1048577\r\n", "ERR Protocol error: invalid multibulk length", false);
+        assertRejected("a".repeat(70_000), "ERR Protocol error: too big inline request", false);
+        assertRejected("*11\r\n", "ERR Protocol error: unauthenticated multibulk length", true);
+        assertRejected("*2\r\n$3\r\nGET\r\n$16385\r\n", "ERR Protocol error: unauthenticated bulk length", true);
     }
 
-    private void assertRefused(String input, String error, boolean stranger) {
+    private void assertRejected(String input, String error, boolean unauthenticated) {
         RespParser parser = parser();
-        parser.unauthenticated(stranger);
+        parser.unauthenticated(unauthenticated);
         ReplyException thrown = assertThrows(ReplyException.class, () -> parse(parser, RawClient.ascii(input)));
         assertEquals(error, thrown.getMessage());
     }
 
     @Test
-    void oversizedArgumentIsSkipped() {
+    void oversizedArgumentIsSkippedAndItsCommandRejected() {
         RespParser parser = parser();
         byte[] head = RawClient.ascii("*2\r\n$3\r\nGET\r\n$" + (RespParser.MAX_LENGTH + 1) + "\r\n");
         assertEquals(List.of(), parse(parser, head));

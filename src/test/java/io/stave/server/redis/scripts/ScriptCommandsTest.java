@@ -81,7 +81,7 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void onlyLoadedScriptsSurviveARestart() throws IOException {
+    void onlyScriptsAddedWithScriptLoadSurviveARestart() throws IOException {
         assertEquals("-NOSCRIPT No matching script. Please use EVAL.", client.call("EVALSHA", SUM_DIGEST, 0, 1, 2));
         assertEquals("[:0]", client.call("SCRIPT", "EXISTS", SUM_DIGEST));
         assertEquals(SUM_DIGEST, client.call("SCRIPT", "LOAD", SUM));
@@ -98,7 +98,7 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void oldestScriptsAreEvicted() throws IOException {
+    void oldestScriptsAreEvictedWhenTheScriptCacheIsFull() throws IOException {
         String comment = "-- " + "x".repeat(300_000);
         List<String> digests = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
@@ -111,8 +111,8 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void invalidCommandsAreRejected() throws IOException {
-        client.play("""
+    void malformedEvalAndScriptCommandsAreRejected() throws IOException {
+        client.assertReplies("""
                 EVAL x => -ERR wrong number of arguments for 'eval' command
                 EVAL x 1 => -ERR Number of keys can't be greater than number of args
                 EVAL x -1 => -ERR Number of keys can't be negative
@@ -140,7 +140,7 @@ class ScriptCommandsTest {
 
     /** As in Redis, writes made before an error persist. A script aborted by a limit writes nothing. */
     @Test
-    void writesSurviveAScriptErrorButNotAnExceededLimit() throws IOException {
+    void scriptWritesPersistAfterAnErrorButNotAfterExceedingALimit() throws IOException {
         assertTrue(eval("redis.call('set', KEYS[1], 1) error('x')", 1, "a").startsWith("-ERR user_script:1: x"));
         assertEquals("1", client.call("GET", "a"));
         // Byte by byte it would take seconds and might hit the time limit first.
@@ -154,7 +154,7 @@ class ScriptCommandsTest {
 
     /** The server remembers every key that was read, to verify at commit that it has not changed. */
     @Test
-    void absentKeysThatAScriptReadsCountTowardsItsMemory() throws IOException {
+    void missingKeysReadByAScriptCountTowardsItsMemoryLimit() throws IOException {
         String reply = eval("local k = ('k'):rep(300):rep(100) for i = 1, 10000 do redis.call('get', k .. i) end");
         assertTrue(reply.contains("bytes of memory; nothing was written"), reply);
     }
@@ -172,7 +172,7 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void pipelinesKeepTheirOrder() throws IOException {
+    void pipelinedScriptsAndCommandsExecuteInOrder() throws IOException {
         String append = "return redis.call('append', KEYS[1], ARGV[1])";
         for (int i = 0; i < 300; i++) {
             client.send(RawClient.command("EVAL", append, 1, "a", "s"));
@@ -192,7 +192,7 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void concurrentIncrementsApplyExactlyOnce() throws IOException {
+    void concurrentScriptAndPlainIncrementsApplyExactlyOnce() throws IOException {
         Random random = new Random(11);
         String increment =
                 "local n = tonumber(redis.call('get', KEYS[1]) or 0) redis.call('set', KEYS[1], n + 1) return n";
@@ -241,7 +241,7 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void scriptHasOnlyItsCallersRights() throws IOException {
+    void scriptIsLimitedToTheRightsOfItsCaller() throws IOException {
         stop();
         String token = new AccessControl(directory).create(new Grant("reader", Right.READ, Namespace.of("shop")));
         start();
@@ -298,7 +298,7 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void scriptOverItsLimitDiscardsTheWholeTransaction() throws IOException {
+    void scriptOverItsMemoryLimitAbortsTheWholeTransaction() throws IOException {
         String reply = transaction(
                 List.of("SET", "k", 1), List.of("EVAL", "return ('x'):rep(1e9)", 0), List.of("SET", "k", 2));
         assertTrue(reply.startsWith("-ERR the script needs more than"), reply);
@@ -306,7 +306,7 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void watchGuardsATransactionWithScripts() throws IOException {
+    void watchedKeyChangeAbortsATransactionWithAScript() throws IOException {
         List<?> increment = List.of("EVAL", "return redis.call('incr', 'n')", 0);
         client.call("SET", "guard", 1);
         client.call("WATCH", "guard", "absent");
@@ -340,7 +340,7 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void scriptUpdatesOneHashManyTimes() throws IOException {
+    void scriptCanUpdateOneHashThousandsOfTimes() throws IOException {
         assertEquals(
                 ":5000",
                 eval("for i = 1, 5000 do redis.call('hset', 'h', i, ('v'):rep(50)) redis.call('expire', 'h', 3600)"
@@ -348,7 +348,7 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void verbatimReplyCountsTowardsTheMemoryLimit() throws IOException {
+    void verbatimStringReplyCountsTowardsTheScriptMemoryLimit() throws IOException {
         client.call("HELLO", 3);
         String reply = eval("local v = {verbatim_string = {format = 'txt', string = ('x'):rep(1e6)}}"
                 + " local t = {} for i = 1, 300 do t[i] = v end return t");

@@ -20,7 +20,7 @@ class TransactionCodecTest {
     }
 
     @Test
-    void unknownEncodingsAreRejectedNotMisread() {
+    void truncatedOrUnknownLogEntryEncodingsAreRejected() {
         byte[] known = hex(HEAD + "01 0002 006b");
         assertEquals(1, TransactionCodec.read(known).commands().size());
         for (int length = 0; length < known.length; length++) {
@@ -34,7 +34,7 @@ class TransactionCodecTest {
     }
 
     @Test
-    void entryExpiresAtItsDeadline() {
+    void logEntryCountsAsExpiredOnlyAfterItsDeadline() {
         byte[] entry = hex(HEAD + "01 0002 006b");
         assertFalse(TransactionCodec.hasExpired(entry, Long.MAX_VALUE));
         TransactionCodec.expire(entry, 10);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class ValueCodecTest {
 
     @Test
-    void newerFormatsAreRejectedNotMisread() {
+    void valueInANewerFormatIsRejected() {
         assertThrows(ServiceException.class, () -> ValueCodec.decode(ByteBuffer.wrap(new byte[] {2, 0, 1}), 1));
         byte[] laterFlag = {1, 64, 0, 0, 0, 0, 0, 0, 1};
         assertThrows(ServiceException.class, () -> ValueCodec.decode(ByteBuffer.wrap(laterFlag), 1));
@@ -33,7 +33,7 @@ class ValueCodecTest {
     }
 
     @Test
-    void keysWithEqualHashCodesAreOrdered() {
+    void keysWithCollidingHashCodesStillCompareByTheirBytes() {
         NamespacedKey one = NamespacedKey.of(Namespace.DEFAULT, "Aa".getBytes(StandardCharsets.US_ASCII));
         NamespacedKey other = NamespacedKey.of(Namespace.DEFAULT, "BB".getBytes(StandardCharsets.US_ASCII));
         assertEquals(one.hashCode(), other.hashCode());
@@ -45,7 +45,7 @@ class ValueCodecTest {
     }
 
     @Test
-    void onlyCanonicalNumbersAreParsed() {
+    void onlyCanonicalDecimalIntegersAreParsedAsNumbers() {
         assertEquals(Long.MIN_VALUE, parse("-9223372036854775808"));
         assertEquals(Long.MAX_VALUE, parse("9223372036854775807"));
         assertEquals(0, parse("0"));

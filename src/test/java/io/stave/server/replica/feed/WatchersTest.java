@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 class WatchersTest {
 
     private static final FeedPosition START = FeedPosition.of(1, 5);
-    private static final FeedPosition TOLD = FeedPosition.of(1, 9);
+    private static final FeedPosition LATEST = FeedPosition.of(1, 9);
 
     /** A source that has no changes on the first read. */
     private static class LateSource implements Watchers.Source {
@@ -41,31 +41,31 @@ class WatchersTest {
 
         @Override
         public CompletableFuture<FeedPosition> follow() {
-            return CompletableFuture.completedFuture(TOLD);
+            return CompletableFuture.completedFuture(LATEST);
         }
 
         @Override
         public CompletableFuture<ChangePage> read(FeedPosition after, byte[] prefix, int limit) {
             boolean isFirst = reads.getAndIncrement() == 0;
-            return CompletableFuture.completedFuture(new ChangePage(List.of(), isFirst ? after : TOLD, !isFirst));
+            return CompletableFuture.completedFuture(new ChangePage(List.of(), isFirst ? after : LATEST, !isFirst));
         }
     }
 
-    private static CompletableFuture<ChangedKeys> ask(Executor workers) {
+    private static CompletableFuture<ChangedKeys> startPoll(Executor workers) {
         Watchers watchers = new Watchers(new LateSource(), workers);
-        watchers.begin(TOLD);
+        watchers.begin(LATEST);
         return watchers.poll(new Query(Namespace.DEFAULT, new byte[0], START.encode(), 1, TimeUnit.HOURS.toMillis(1)));
     }
 
     /** With at most two processors, the JDK's default executor starts a thread for each stage. */
     @Test
-    void retryRunsOnAWorkerThread() throws Exception {
+    void changeFeedReadIsRetriedOnAWorkerThread() throws Exception {
         CompletableFuture<Runnable> step = new CompletableFuture<>();
-        CompletableFuture<ChangedKeys> answer = ask(step::complete);
-        Object unused = CompletableFuture.anyOf(step, answer).get();
-        assertFalse(answer.isDone(), "another thread has asked");
+        CompletableFuture<ChangedKeys> response = startPoll(step::complete);
+        Object unused = CompletableFuture.anyOf(step, response).get();
+        assertFalse(response.isDone(), "the retry ran on another thread");
         step.get().run();
-        assertEquals(TOLD.encode(), answer.get().cursor());
+        assertEquals(LATEST.encode(), response.get().cursor());
     }
 
     /** Catches up when the test says so. */
@@ -80,14 +80,14 @@ class WatchersTest {
     }
 
     private static Query poll(long waitMillis) {
-        return new Query(Namespace.DEFAULT, new byte[0], TOLD.encode(), 10, waitMillis);
+        return new Query(Namespace.DEFAULT, new byte[0], LATEST.encode(), 10, waitMillis);
     }
 
     @Test
-    void requestsShareACatchUpThatStartsAfterThem() {
+    void pollsArrivingDuringACatchUpShareTheNextCatchUp() {
         ManualSource source = new ManualSource();
         Watchers watchers = new Watchers(source, Runnable::run);
-        watchers.begin(TOLD);
+        watchers.begin(LATEST);
         CompletableFuture<ChangedKeys> first = watchers.poll(poll(0));
         List<CompletableFuture<ChangedKeys>> later = List.of(watchers.poll(poll(0)), watchers.poll(poll(0)));
         source.rounds.get(0).complete(0L);
@@ -102,13 +102,13 @@ class WatchersTest {
     }
 
     @Test
-    void waitThatTimesOutReportsTheLagAtItsEnd() {
+    void longPollThatTimesOutReportsTheLagAtThatMoment() {
         ManualSource source = new ManualSource();
         Watchers watchers = new Watchers(source, Runnable::run);
-        watchers.begin(TOLD);
+        watchers.begin(LATEST);
         CompletableFuture<ChangedKeys> page = watchers.poll(poll(500));
         source.rounds.get(0).complete(0L);
-        assumeFalse(page.isDone(), "the wait was over before the request was parked");
+        assumeFalse(page.isDone(), "the poll timed out before the request was parked");
         while (source.rounds.size() < 2 && !page.isDone()) {
             LockSupport.parkNanos(10_000_000);
             watchers.completeTimedOut();
@@ -118,10 +118,10 @@ class WatchersTest {
     }
 
     @Test
-    void requestFailsIfTheWorkersHaveStopped() {
-        CompletableFuture<ChangedKeys> answer = ask(step -> {
+    void changeFeedPollFailsIfTheWorkerPoolHasStopped() {
+        CompletableFuture<ChangedKeys> response = startPoll(step -> {
             throw new RejectedExecutionException();
         });
-        assertThrows(CompletionException.class, answer::join);
+        assertThrows(CompletionException.class, response::join);
     }
 }

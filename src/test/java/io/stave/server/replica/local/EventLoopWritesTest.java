@@ -70,7 +70,7 @@ class EventLoopWritesTest {
     /**
      * Returns a write that is queued for the event loop. Retries while the writer thread is awake and takes it instead.
      */
-    private CompletableFuture<Outcome> lent(StandaloneService store) {
+    private CompletableFuture<Outcome> writeQueuedOnLoop(StandaloneService store) {
         while (true) {
             CompletableFuture<Outcome> write = add(store);
             if (!tasks.isEmpty()) {
@@ -83,9 +83,9 @@ class EventLoopWritesTest {
     }
 
     @Test
-    void oneTaskWritesEverythingQueuedBeforeIt() {
+    void oneEventLoopTaskCommitsAllQueuedWrites() {
         try (StandaloneService store = open(Durability.OS, tasks::add)) {
-            CompletableFuture<Outcome> first = lent(store);
+            CompletableFuture<Outcome> first = writeQueuedOnLoop(store);
             CompletableFuture<Outcome> second = add(store);
             boolean wasEarly = first.isDone() || second.isDone();
             tasks.remove().run();
@@ -97,12 +97,12 @@ class EventLoopWritesTest {
 
     /** A loop does not read its connections while it has tasks, and other loops may supply writes forever. */
     @Test
-    void loopHandsSustainedWritesToTheWriterThread() {
+    void eventLoopHandsSustainedWritesToTheWriterThread() {
         try (StandaloneService store = open(Durability.OS, tasks::add)) {
             for (int round = 0; round < 20; round++) { // At first all batches are slow, which also spares the loop.
                 AtomicBoolean more = new AtomicBoolean(true);
                 CompletableFuture<Boolean> ended = new CompletableFuture<>();
-                follow(lent(store), store, more, ended);
+                follow(writeQueuedOnLoop(store), store, more, ended);
                 int turns = 0;
                 for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
                     more.set(++turns < 100);
@@ -135,20 +135,20 @@ class EventLoopWritesTest {
     }
 
     @Test
-    void loopNeverWaitsForAnFsync() {
-        AtomicInteger asked = new AtomicInteger();
+    void writesThatNeedAnFsyncNeverRunOnTheEventLoop() {
+        AtomicInteger submitted = new AtomicInteger();
         Executor loop = task -> {
-            asked.incrementAndGet();
+            submitted.incrementAndGet();
             throw new RejectedExecutionException();
         };
         try (StandaloneService store = open(Durability.SYNC, loop)) {
             IntStream.range(0, 20).forEach(i -> assertTrue(add(store).join().applied()));
         }
-        assertEquals(0, asked.get());
+        assertEquals(0, submitted.get());
     }
 
     @Test
-    void writerThreadTakesOverFromAStoppedLoop() {
+    void writerThreadTakesOverFromAStoppedEventLoop() {
         ExecutorService ended = Executors.newSingleThreadExecutor();
         ended.shutdown();
         try (StandaloneService store = open(Durability.OS, ended)) {
@@ -157,7 +157,7 @@ class EventLoopWritesTest {
     }
 
     @Test
-    void loopsAndWriterThreadNeverWriteConcurrently() {
+    void eventLoopsAndTheWriterThreadNeverWriteConcurrently() {
         ExecutorService loops = Executors.newFixedThreadPool(3);
         try (StandaloneService store = open(Durability.OS, loops)) {
             Runnable client = () -> IntStream.range(0, 2_000)
@@ -173,12 +173,12 @@ class EventLoopWritesTest {
     }
 
     @Test
-    void closeWaitsForTheLoop() throws InterruptedException {
+    void closeWaitsForWritesQueuedOnTheEventLoop() throws InterruptedException {
         StandaloneService store = open(Durability.OS, tasks::add);
-        CompletableFuture<Outcome> write = lent(store);
+        CompletableFuture<Outcome> write = writeQueuedOnLoop(store);
         Thread closing = new Thread(store::close);
         closing.start();
-        while (!isRefusedAsStopping(add(store))) {
+        while (!isRejectedAsStopping(add(store))) {
             Thread.yield();
         }
         tasks.remove().run();
@@ -187,13 +187,13 @@ class EventLoopWritesTest {
     }
 
     /** If the close is delayed, earlier writes are rejected because the queue is full. */
-    private static boolean isRefusedAsStopping(CompletableFuture<Outcome> write) {
+    private static boolean isRejectedAsStopping(CompletableFuture<Outcome> write) {
         Throwable failure = write.handle((outcome, thrown) -> thrown).getNow(null);
-        return failure instanceof ServiceException refusal && refusal.reason() == Reason.UNAVAILABLE;
+        return failure instanceof ServiceException error && error.reason() == Reason.UNAVAILABLE;
     }
 
     @Test
-    void storeThatFailsOnALoopIsReopened() {
+    void storeIsReopenedAfterAWriteFailsOnTheEventLoop() {
         AtomicBoolean fails = new AtomicBoolean();
         CompletableFuture<Boolean> reopened = new CompletableFuture<>();
         try (StandaloneService store = new StandaloneService(
@@ -211,7 +211,7 @@ class EventLoopWritesTest {
                 InstantSource.system(),
                 Map.of(),
                 () -> tasks::add)) {
-            CompletableFuture<Outcome> write = lent(store);
+            CompletableFuture<Outcome> write = writeQueuedOnLoop(store);
             fails.set(true);
             tasks.remove().run();
             assertTrue(write.isCompletedExceptionally());

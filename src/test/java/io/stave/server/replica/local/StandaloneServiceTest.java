@@ -135,7 +135,7 @@ class StandaloneServiceTest {
     }
 
     @Test
-    void expiredKeysAreAbsent() {
+    void expiryCanBeKeptRemovedOrSetToThePast() {
         long past = System.currentTimeMillis() - 1;
         long future = Instant.now().plusSeconds(1_000).toEpochMilli();
         run(new Put(KEY, bytes("1"), null, future, Condition.NONE, false));
@@ -152,7 +152,7 @@ class StandaloneServiceTest {
     }
 
     @Test
-    void chunkedValuesAreWrittenAtomically() {
+    void largeValueIsReplacedAtomicallyAndOldChunksAreCollected() {
         byte[] long1 = new byte[2 * Value.CHUNK_LENGTH + 100];
         new Random(1).nextBytes(long1);
         ServiceContract.upload(service, KEY, long1, true);
@@ -161,7 +161,7 @@ class StandaloneServiceTest {
         assertEquals(long1.length, value.length());
         service.collect();
         service.collect();
-        assertArrayEquals(long1, ServiceContract.download(service, value), "what is in use is never collected");
+        assertArrayEquals(long1, ServiceContract.download(service, value), "chunks in use must not be collected");
 
         ServiceContract.upload(service, KEY, new byte[3 * Value.CHUNK_LENGTH], false);
         assertEquals(
@@ -171,14 +171,14 @@ class StandaloneServiceTest {
         run(put(KEY, "short", Condition.NONE));
         service.collect();
         service.collect();
-        assertTrue(run(new Get(KEY)).done(), "which comes behind deletes, if there are any");
-        assertEquals(10, open.read(5, 10).join().length, "who reads it may go on");
+        assertTrue(run(new Get(KEY)).done(), "the read is queued after any chunk deletes");
+        assertEquals(10, open.read(5, 10).join().length, "an open download keeps its chunks");
         open.close();
         service.collect();
         service.collect();
-        assertTrue(run(new Get(KEY)).done(), "which comes behind the deletes");
+        assertTrue(run(new Get(KEY)).done(), "the read is queued after the chunk deletes");
         assertEquals(Reason.UNAVAILABLE, reason(service.open(value).read(0, 1)));
-        assertEquals(2, service.stats().keys(), "the key and the service's own record are left");
+        assertEquals(2, service.stats().keys(), "only the key and the service's own record should remain");
     }
 
     @Test
@@ -223,7 +223,7 @@ class StandaloneServiceTest {
     }
 
     @Test
-    void failedStoreIsReopened() {
+    void storeIsReopenedAfterAFailedFsync() {
         service.close();
         AtomicBoolean fails = new AtomicBoolean();
         service = new StandaloneService(
@@ -272,7 +272,7 @@ class StandaloneServiceTest {
     }
 
     @Test
-    void failedStoreIsReopenedEvenWithoutWrites() throws InterruptedException {
+    void storeThatFailedInTheBackgroundIsReopenedWithoutAWrite() throws InterruptedException {
         service.close();
         AtomicBoolean stopped = new AtomicBoolean();
         Semaphore opened = new Semaphore(0);
@@ -295,7 +295,7 @@ class StandaloneServiceTest {
 
     /** A rejected write must not be applied with the next batch, or once disk space is available again. */
     @Test
-    void rejectedWriteHasNoEffect() {
+    void writeRejectedForDiskSpaceOrQuotaIsNeverAppliedLater() {
         service.close();
         AtomicInteger fulls = new AtomicInteger();
         ReentrantLock writing = new ReentrantLock();
@@ -348,7 +348,7 @@ class StandaloneServiceTest {
 
     /** On Java 17 to 21, only the garbage collector releases the files that were read. */
     @Test
-    void mergedSpaceIsReclaimedWhenTheDiskIsLow() {
+    void lowDiskSpaceTriggersAJvmGcToReleaseMergedFiles() {
         service.close();
         Stave store = Stave.open(directory.resolve("store"));
         Stave low = (Stave) Proxy.newProxyInstance(
@@ -370,7 +370,7 @@ class StandaloneServiceTest {
     }
 
     @Test
-    void uploadFailsIfItsStoreIsReopened() {
+    void uploadFailsIfTheStoreIsReopenedMidway() {
         service.close();
         AtomicBoolean fails = new AtomicBoolean();
         service = new StandaloneService(
@@ -398,7 +398,7 @@ class StandaloneServiceTest {
     }
 
     @Test
-    void writerThreadSurvivesAnyFailure() {
+    void writerThreadSurvivesAnOutOfMemoryError() {
         service.close();
         AtomicBoolean fails = new AtomicBoolean();
         service = new StandaloneService(
@@ -420,7 +420,7 @@ class StandaloneServiceTest {
     }
 
     @Test
-    void requestsExceedingOneBatchAreAllExecuted() {
+    void queuedWritesExceedingTheBatchSizeLimitAreAllApplied() {
         service.close();
         ReentrantLock writing = new ReentrantLock();
         service = new StandaloneService(
@@ -446,7 +446,7 @@ class StandaloneServiceTest {
     }
 
     @Test
-    void chunksAreKeptWhileTheirCommitIsPending() {
+    void uploadedChunksAreNotCollectedWhileTheirCommitIsPending() {
         service.close();
         ReentrantLock writing = new ReentrantLock();
         service = new StandaloneService(
@@ -478,7 +478,7 @@ class StandaloneServiceTest {
     }
 
     @Test
-    void checkpointCanBeServed() {
+    void checkpointCanBeOpenedAsAServerStore() {
         run(put(KEY, "1", Condition.NONE));
         assertTrue(service.checkpoint().join().segments() > 0);
         run(put(KEY, "2", Condition.NONE));
@@ -488,7 +488,7 @@ class StandaloneServiceTest {
     }
 
     @Test
-    void libraryStoreIsRejected() {
+    void storeCreatedByTheEmbeddedLibraryIsRejected() {
         service.close();
         Path library = directory.resolve("library");
         try (Stave store = Stave.open(library)) {
@@ -503,7 +503,7 @@ class StandaloneServiceTest {
 
     /** Another client may overwrite the key between the get and the first chunk. */
     @Test
-    void chunkedValueStaysReadableRightAfterLookup() {
+    void largeValueStaysReadableIfOverwrittenRightAfterLookup() {
         byte[] bytes = new byte[Value.CHUNK_LENGTH + 100];
         new Random(2).nextBytes(bytes);
         ServiceContract.upload(service, KEY, bytes, true);

@@ -51,10 +51,10 @@ class UploadQuotaTest {
         }
     }
 
-    private static void assertRefused(Upload upload) {
-        Throwable refusal =
+    private static void assertRejected(Upload upload) {
+        Throwable error =
                 assertThrows(CompletionException.class, () -> add(upload, 1)).getCause();
-        assertEquals(Reason.QUOTA_EXCEEDED, ((ServiceException) refusal).reason());
+        assertEquals(Reason.QUOTA_EXCEEDED, ((ServiceException) error).reason());
     }
 
     private Upload upload(NamespacedKey key) {
@@ -62,13 +62,13 @@ class UploadQuotaTest {
     }
 
     @Test
-    void chunksOverQuotaAreRejectedOnArrival() {
+    void uploadChunksOverQuotaAreRejectedOnArrival() {
         try (Upload first = upload(KEY);
                 Upload second = upload(OTHER)) {
             add(first, 4);
-            assertRefused(first);
+            assertRejected(first);
             add(second, 1); // none of it is on disk yet
-            assertRefused(second);
+            assertRejected(second);
         }
     }
 
@@ -77,22 +77,22 @@ class UploadQuotaTest {
         try (Upload broken = upload(KEY)) {
             add(broken, 4);
         }
-        ServiceException refusal = null;
+        ServiceException error = null;
         do { // another thread deletes it
             try (Upload again = upload(KEY)) {
                 add(again, 4);
                 assertTrue(
                         again.commit(null, Value.NEVER, Condition.NONE).join().done());
-                refusal = null;
+                error = null;
             } catch (CompletionException e) {
-                refusal = (ServiceException) e.getCause();
-                assertEquals(Reason.QUOTA_EXCEEDED, refusal.reason());
+                error = (ServiceException) e.getCause();
+                assertEquals(Reason.QUOTA_EXCEEDED, error.reason());
             }
-        } while (refusal != null);
+        } while (error != null);
     }
 
     @Test
-    void valueCanBeReplacedWithinTheQuota() {
+    void replacingALargeValueDoesNotCountItTwiceTowardsTheQuota() {
         for (int i = 0; i < 20; i++) {
             try (Upload upload = upload(KEY)) {
                 add(upload, 4);
@@ -103,11 +103,11 @@ class UploadQuotaTest {
     }
 
     @Test
-    void declaredLengthIsCheckedBeforeTheUpload() {
+    void declaredUploadLengthIsCheckedAgainstTheQuotaUpFront() {
         long fits = 4L * Value.CHUNK_LENGTH;
         assertDoesNotThrow(() -> service.requireRoom(KEY, fits));
-        ServiceException refusal = assertThrows(ServiceException.class, () -> service.requireRoom(KEY, fits + 1_000));
-        assertEquals(Reason.QUOTA_EXCEEDED, refusal.reason());
+        ServiceException error = assertThrows(ServiceException.class, () -> service.requireRoom(KEY, fits + 1_000));
+        assertEquals(Reason.QUOTA_EXCEEDED, error.reason());
         assertDoesNotThrow(() -> service.requireRoom(NamespacedKey.of(Namespace.DEFAULT, new byte[0]), 1L << 40));
     }
 }

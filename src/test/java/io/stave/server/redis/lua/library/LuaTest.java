@@ -37,16 +37,16 @@ class LuaTest {
             """;
 
     private static final class TestBudget implements LuaState.Budget {
-        private final long most;
+        private final long maxBytes;
         private final AtomicLong taken = new AtomicLong();
 
-        TestBudget(long most) {
-            this.most = most;
+        TestBudget(long maxBytes) {
+            this.maxBytes = maxBytes;
         }
 
         @Override
         public long limit() {
-            return most;
+            return maxBytes;
         }
 
         @Override
@@ -92,7 +92,7 @@ class LuaTest {
     }
 
     @Test
-    void semanticsMatchLua51() throws IOException {
+    void interpreterResultsMatchLua51() throws IOException {
         List<Executable> checks = new ArrayList<>();
         try (InputStream file = LuaTest.class.getResourceAsStream("expressions.txt")) {
             String[] lines = new String(file.readAllBytes(), StandardCharsets.ISO_8859_1).split("\n");
@@ -121,7 +121,7 @@ class LuaTest {
     }
 
     @Test
-    void infiniteLoopsAreStopped() {
+    void infiniteLuaLoopsAreStoppedByTheTimeLimit() {
         for (String script : List.of(
                 "while true do end",
                 "repeat until false",
@@ -139,13 +139,13 @@ class LuaTest {
     }
 
     @Test
-    void fewExpensiveStepsStillHitTheTimeLimit() {
+    void scriptWithFewButExpensiveOperationsHitsTheTimeLimit() {
         assertTrue(stopped("for i = 1, 20 do local s = ('x'):rep(1e5) end", 0, 64 << 20)
                 .contains("took longer"));
     }
 
     @Test
-    void memoryLimitIsEnforced() {
+    void scriptsThatAllocateTooMuchAreStoppedByTheMemoryLimit() {
         for (String script : List.of(
                 "local s = 'x' while true do s = s .. s end",
                 "return ('x'):rep(1e9)",
@@ -171,7 +171,7 @@ class LuaTest {
     }
 
     @Test
-    void valuesHeldByHandlesAndUnfinishedExpressionsCount() {
+    void valuesHeldByCoroutinesAndTemporariesCountTowardsTheMemoryLimit() {
         List<String> scripts = new ArrayList<>();
         for (String handle : List.of(
                 "coroutine.create(function() return v end)",
@@ -197,7 +197,7 @@ class LuaTest {
     }
 
     @Test
-    void memoryHeldByLibraryFunctionsCounts() {
+    void memoryHeldByLibraryFunctionsCountsTowardsTheMemoryLimit() {
         assertAll(Stream.of(
                         // The syntax tree of a chunk that turns out to be invalid.
                         "return loadstring('return {' .. ('a,'):rep(1e5))",
@@ -214,7 +214,7 @@ class LuaTest {
     }
 
     @Test
-    void libraryFunctionsOnTheStackHaveNoPosition() {
+    void errorLevelPointingAtALibraryFunctionAddsNoLineNumber() {
         assertEquals("x", run("return select(2, pcall(error, 'x'))"));
         assertEquals("s:1: x", run("return select(2, pcall(error, 'x', 2))"));
         assertEquals("x", run("return select(2, pcall(function() error('x', 2) end))"));
@@ -223,13 +223,13 @@ class LuaTest {
     }
 
     @Test
-    void numericErrorsAndInfinityKeepTheirValues() {
+    void numericErrorValuesAndInfinityConvertToStringsCorrectly() {
         assertEquals("s:1: 429", run("return select(2, pcall(function() error(429) end))"));
         assertEquals("-inf", run("return tonumber(tostring(-math.huge))"));
     }
 
     @Test
-    void newJsonInstanceHasItsOwnOptions() {
+    void cjsonNewReturnsAnInstanceWithItsOwnOptions() {
         assertEquals(
                 "0.333 0.33333333333333",
                 run(
@@ -237,7 +237,7 @@ class LuaTest {
     }
 
     @Test
-    void garbageDoesNotCount() {
+    void unreachableLuaValuesDoNotCountTowardsTheMemoryLimit() {
         assertEquals(
                 "done", run("for i = 1, 2e4 do local s = ('x'):rep(10000) .. i local t = {s, s} end return 'done'"));
         assertEquals(
@@ -245,7 +245,7 @@ class LuaTest {
     }
 
     @Test
-    void depthIsLimited() {
+    void deepRecursionAndNestingRaiseLuaErrors() {
         assertTrue(run("local function f() return 1 + f() end return select(2, pcall(f))")
                 .contains("stack overflow"));
         assertTrue(run("return select(2, loadstring('return ' .. ('('):rep(500) .. '1' .. (')'):rep(500)))")
@@ -255,7 +255,7 @@ class LuaTest {
     }
 
     @Test
-    void unfinishedCoroutinesAreCleanedUp() throws InterruptedException {
+    void suspendedCoroutinesAreLimitedAndTheirThreadsAreStopped() throws InterruptedException {
         assertEquals("1", run("return coroutine.wrap(function() coroutine.yield(1) end)()"));
         assertTrue(run("""
                 local t = {}
@@ -268,7 +268,7 @@ class LuaTest {
     }
 
     @Test
-    void libraryTablesAreSharedAndCannotBeChanged() {
+    void luaLibraryTablesAreReadOnly() {
         for (String script : List.of(
                 "string.x = 1",
                 "table.insert(string, 1)",
