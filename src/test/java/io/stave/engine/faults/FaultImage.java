@@ -4,10 +4,11 @@ import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
-import io.stave.StaveException;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.io.CrashState;
+import io.stave.engine.io.Operation;
+import io.stave.engine.io.Replay;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.History;
 import io.stave.engine.model.Keys;
@@ -59,7 +60,7 @@ record FaultImage(SimulatedDirectory files, Map<Integer, ModelValue> contents, l
     }
 
     static FaultImage of(Kind kind) throws IOException {
-        SimulatedDirectory directory = new SimulatedDirectory();
+        SimulatedDirectory directory = new SimulatedDirectory().keepHistory();
         if (kind == Kind.FULL) {
             directory.capacity(FULL_DISK);
         }
@@ -86,19 +87,25 @@ record FaultImage(SimulatedDirectory files, Map<Integer, ModelValue> contents, l
         contents.put(key, new ModelValue(version, value, expiry));
     }
 
+    private static int lastManifestRename(SimulatedDirectory directory) {
+        return directory.log().stream()
+                .filter(operation -> operation.kind() == Operation.Kind.RENAME
+                        && operation.target().equals("MANIFEST"))
+                .mapToInt(Operation::index)
+                .max()
+                .orElseThrow();
+    }
+
     private static SimulatedDirectory left(SimulatedDirectory directory, Stave store, Kind kind) throws IOException {
         if (kind == Kind.TORN) {
             store.put(Keys.key(9), Keys.value(99, 700), WriteOptions.defaults().durability(Durability.OS));
             return directory.crash(CrashState.torn(directory.operations() - 1, 600));
         }
         if (kind == Kind.IN_MERGE) {
-            directory.dieAt(directory.operations() + 26);
-            try {
-                store.merge();
-                throw new AssertionError("the merge took fewer operations");
-            } catch (StaveException e) {
-                return directory.crash(CrashState.everything());
-            }
+            store.merge();
+            Replay replay = directory.replay();
+            replay.to(lastManifestRename(directory));
+            return replay.afterCrash(CrashState.everything());
         }
         store.close();
         if (kind == Kind.WITHOUT_HINTS) {

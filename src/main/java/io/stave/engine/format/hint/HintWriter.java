@@ -2,6 +2,7 @@ package io.stave.engine.format.hint;
 
 import io.stave.engine.io.ChecksumMask;
 import io.stave.engine.io.FileHeader;
+import io.stave.engine.io.PieceWriter;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.io.WritableFile;
@@ -24,6 +25,7 @@ public final class HintWriter implements Closeable {
 
     private final StoreDirectory directory;
     private final WritableFile file;
+    private final PieceWriter output;
     private final StoreId storeId;
     private final long segmentId;
     private final long segmentLength;
@@ -53,6 +55,7 @@ public final class HintWriter implements Closeable {
         this.byKeys = byKeys;
         this.directory = directory;
         this.file = file;
+        this.output = new PieceWriter(file, FileHeader.LENGTH);
         this.storeId = storeId;
         this.segmentId = segmentId;
         this.segmentLength = segmentLength;
@@ -155,8 +158,9 @@ public final class HintWriter implements Closeable {
         ByteBuffer checksum = ByteBuffer.allocate(HintFormat.CHECKSUM_LENGTH).order(ByteOrder.LITTLE_ENDIAN);
         long seed = HintFormat.filterSeed(storeId, segmentId);
         checksum.putInt(0, HintFormat.checksum(words, 0, words.limit()) ^ ChecksumMask.at(seed, offset));
-        file.write(words, offset);
-        file.write(checksum, offset + filter.length());
+        output.append(words);
+        output.append(checksum);
+        output.flush();
         int version = HintFormat.version(byKeys, index.isShortened());
         file.write(
                 HintFormat.header(version, storeId, segmentId, segmentLength, segmentDigest, entries, filter.length()),
@@ -211,7 +215,7 @@ public final class HintWriter implements Closeable {
         int covered = bytes.limit() - HintFormat.CHECKSUM_LENGTH;
         long seed = HintFormat.indexSeed(storeId, segmentId);
         bytes.putInt(covered, HintFormat.checksum(bytes, 0, covered) ^ ChecksumMask.at(seed, offset));
-        file.write(bytes, offset);
+        output.append(bytes);
         offset += covered + HintFormat.CHECKSUM_LENGTH;
     }
 
@@ -220,7 +224,7 @@ public final class HintWriter implements Closeable {
         HintFormat.putBlockHeader(block, 0, payload, blockEntries);
         block.putInt(covered, HintFormat.checksum(block, 0, covered) ^ ChecksumMask.at(blockSeed, offset));
         int length = covered + HintFormat.CHECKSUM_LENGTH;
-        file.write(block.position(0).limit(length), offset);
+        output.append(block.position(0).limit(length));
         block.clear();
         offset += length;
         payload = 0;
