@@ -39,7 +39,7 @@ import java.util.function.LongSupplier;
 public final class BackgroundMerge {
 
     /** The maximum number of threads per round. More than four do not increase disk throughput. */
-    private static final int MAX_THREADS = Math.min(4, Runtime.getRuntime().availableProcessors());
+    private static final int MAX_THREADS = 4;
 
     private static final long MIN_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long MAX_BACKOFF_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -65,8 +65,9 @@ public final class BackgroundMerge {
 
     private final Map<Long, TemporaryExclusion> exclusions = new HashMap<>();
     private List<Long> withoutGain = List.of();
-    private int maxThreads = MAX_THREADS;
+    private int maxThreads = Math.min(MAX_THREADS, Runtime.getRuntime().availableProcessors());
     private int lastThreads = 1;
+    private long stalledAtLastRound;
     private long wait;
     private long waitUntil;
 
@@ -294,14 +295,20 @@ public final class BackgroundMerge {
         if (plan.isEmpty()) {
             return untilNextExclusionEnds();
         }
-        lastThreads = threads;
-        MergeCounters unused = round(plan, threads);
+        // An extra thread fills the gaps in which the others wait for the disk or have run out of inputs.
+        lastThreads = threads == 1 ? 1 : Math.min(MAX_THREADS, threads + 1);
+        stalledAtLastRound = controller.totalNanos();
+        MergeCounters unused = round(plan, lastThreads);
         return 0;
     }
 
-    /** Uses several threads while writers are throttled, unless disk space is too low for more than one. */
+    /**
+     * Uses several threads if writers are throttled or have been since the last round began, unless disk space is too
+     * low for more than one. Each round ends the throttling for a moment, so the present state alone would mislead.
+     */
     private int threads() throws IOException {
-        return !inline && controller.engaged() && inputs.pressure() == DiskPressure.NONE ? maxThreads : 1;
+        boolean throttled = controller.engaged() || controller.totalNanos() != stalledAtLastRound;
+        return !inline && throttled && inputs.pressure() == DiskPressure.NONE ? maxThreads : 1;
     }
 
     /** Executes a plan. Visible for testing. */
