@@ -274,7 +274,7 @@ class SegmentPreallocatorTest {
         try (Stave store = Engine.open(disk, OPTIONS.segmentLength(256 << 20), true)) {
             byte[] value = new byte[1 << 20];
             for (int i = 0; i < 100; i++) {
-                store.apply(new Batch().put(key(i), value));
+                store.apply(new Batch().put(key(i / 2), value)); // with garbage, or segments would be longer anyway
             }
             List<Long> lengths = lengths(store);
             assertTrue(lengths.stream().noneMatch(length -> length > 100 << 20 >> 3), lengths::toString);
