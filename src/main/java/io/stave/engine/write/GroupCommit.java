@@ -6,6 +6,7 @@ import io.stave.StoreIOException;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.ChangeSignal;
 import io.stave.engine.common.Counters;
+import io.stave.engine.common.NoInline;
 import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.disk.WriteController;
 import io.stave.engine.format.blob.BlobReference;
@@ -123,14 +124,14 @@ public final class GroupCommit {
                 controller.admit(records.bytes(), log.fullness());
             }
             manifestEditor.reserveUpTo(records.lastSequence());
-            Segment segment = log.append(records, group.force());
+            Segment segment = NoInline.get(() -> log.append(records, group.force()));
             boolean force = group.force() || needsSync(records);
             if (force) {
                 long begun = System.nanoTime();
                 log.force();
                 group.forceNanos = System.nanoTime() - begun;
             }
-            publish(records, segment);
+            NoInline.run(() -> publish(records, segment));
             garbage.accept(keydirUpdater.takeGarbage());
             if (force) {
                 changeSignal.changed();

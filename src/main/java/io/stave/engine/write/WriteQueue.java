@@ -7,6 +7,7 @@ import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.NanoClock;
+import io.stave.engine.common.NoInline;
 import io.stave.engine.common.Worker;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.GroupRecords;
@@ -126,7 +127,7 @@ public final class WriteQueue implements Barrier {
                 lock.unlock();
             }
             if (lead) {
-                lead();
+                NoInline.run(asLeader);
             }
             RuntimeException failure = request.await(asLeader, spin);
             if (failure == null) {
