@@ -18,7 +18,7 @@ import java.util.Objects;
  * @param recordsDropped puts dropped because they were overwritten, deleted or expired
  * @param tombstonesKept tombstones copied because a segment outside this merge may hold an older record of their key,
  *     including those written in place of expired puts for the same reason
- * @param tombstonesDropped tombstones dropped because no such record remains (I6)
+ * @param tombstonesDropped tombstones dropped because no older record of their key remains
  * @param damagedSegments ids of inputs with a corrupt record. They stay in the store, marked as damaged, and their
  *     intact records remain readable
  * @param unreadableSegments ids of inputs that could not be read, for example because of a disk error. They are left

@@ -10,8 +10,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The on-heap index of a cache: by recency for eviction, by expiry for cleanup, and by key object for opaque keys. It
- * covers every entry of a size-limited cache, and otherwise only entries with opaque keys. Does no I/O.
+ * The on-heap index of a cache's entries. It orders them by recency for eviction and by expiry for cleanup, and looks
+ * up <i>opaque</i> keys, which only their own {@code equals} method can compare (see {@link CacheKeys}). It covers
+ * every entry of a size-limited cache, and otherwise only entries with opaque keys. Does no I/O.
  *
  * <p>A node is added after its write and records that write's version, so a delete that is conditional on the version
  * needs no key lock.

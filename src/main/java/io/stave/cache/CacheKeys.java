@@ -15,7 +15,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps an application's keys to IDs, which are their keys in the store. The first byte of an ID gives its layout:
+ * Converts an application's cache keys, which are Java objects, to IDs: the byte strings under which the entries are
+ * stored. The first byte of an ID gives its layout:
  *
  * <pre>
  * 0x00-0x0e  written by release 0.3, whose IDs could confuse keys; dropped when the cache is opened
@@ -26,14 +27,15 @@ import org.jspecify.annotations.Nullable;
  * 0x30       not an entry: the extended deadline of the entry whose ID follows
  * </pre>
  *
- * <p><b>Opaque keys</b> may ignore fields or case in {@code equals}, and their hash codes may change with every JVM
- * run, so no bytes identify them. They are stored with their values and compared as objects in the {@link CacheIndex}.
- * That is exact if a deserialized copy equals the original, which is checked for each key.
+ * <p><b>Opaque keys</b> are objects with an application-defined equality. They may ignore fields or case in
+ * {@code equals}, and their hash codes may change with every JVM run, so no bytes identify them. They are stored with
+ * their values and compared as objects in the {@link CacheIndex}. That is exact if a deserialized copy equals the
+ * original, which is checked for each key.
  *
  * <p><b>Families.</b> Stored keys must be deserialized after a restart, but Spring's keys need not be listed in
  * {@link CacheOptions#classes}. A class is therefore trusted once the application has passed it in a key, and stored
- * keys are restored a family at a time, when the first key of that family is used. Keys that can be equal belong to the
- * same family.
+ * keys are restored lazily. Keys whose classes allow them to be equal form a <i>family</i>, and all stored keys of a
+ * family are deserialized when the application first uses one.
  */
 final class CacheKeys {
     static final byte[] NOT_SERIALIZED = {};

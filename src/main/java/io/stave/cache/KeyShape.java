@@ -8,7 +8,10 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Detects whether the classes of a stored key have changed since it was serialized. */
+/**
+ * Detects whether the classes of a serialized cache key have changed since it was stored, as after an application
+ * upgrade. Such a key may still deserialize, but no longer to the object that was stored.
+ */
 final class KeyShape {
     private final Set<Class<?>> described = new HashSet<>();
     private boolean fieldsChanged;

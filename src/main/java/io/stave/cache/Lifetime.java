@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param options the write options
  * @param expiry the record's expiry, by the system clock
- * @param deadline see {@link StoredEntry}
+ * @param deadline when the entry expires unless a read extends its life; see {@link StoredEntry}
  */
 record Lifetime(WriteOptions options, long expiry, long deadline) {
     private static final Lifetime ETERNAL = new Lifetime(CacheSpace.UNSYNCED, NEVER, NEVER);

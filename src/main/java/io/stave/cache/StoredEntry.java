@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
  * 0x7f | deadline i64 | key length i32 | serialized key | encoded value
  * </pre>
  *
- * <p>An entry whose life can be extended by reads has a <i>deadline</i>, and its record expires later than that. Reads
- * move the deadline within this margin without rewriting the value. Times are epoch milliseconds.
+ * <p>For expiry after access, the entry expires at its <i>deadline</i>, while its record in the store is given a later
+ * expiry. A read can then postpone the deadline up to the record's expiry without rewriting the value. Times are epoch
+ * milliseconds.
  */
 final class StoredEntry {
     static final long NEVER = Long.MAX_VALUE;

@@ -7,8 +7,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A writer's report that the store has acknowledged a write. The child process sends one line per report, in a format
- * that cannot be confused with JVM warnings on the same stream or with a line truncated by the kill.
+ * In the crash-recovery demo, a writer's report that the store has acknowledged a write. The child process sends one
+ * line per report, in a format that cannot be confused with JVM warnings on the same stream or with a line truncated by
+ * the kill.
  *
  * @param kind the operation
  * @param file the file's index in the plan

@@ -4,8 +4,8 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the last acknowledged write of each file, which the store must not lose. Kept in the parent process, so it
- * survives the kill. Not thread-safe.
+ * Tracks the last acknowledged write of each file in the crash-recovery demo, so that the store can be checked for lost
+ * writes. Kept in the parent process, so it survives the kill. Not thread-safe.
  */
 final class AckLog {
 

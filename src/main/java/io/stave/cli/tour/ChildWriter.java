@@ -18,9 +18,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Drives the child process: starts it, sends it writes, records its acknowledgements, and kills it with SIGKILL once
- * half of the changes are acknowledged. It keeps one change in flight per writer thread, so the kill is likely, but not
- * certain, to interrupt a write.
+ * Drives the child process of the crash-recovery demo: starts it, sends it writes, records its acknowledgements, and
+ * kills it with SIGKILL once half of the changes are acknowledged. It keeps one change in flight per writer thread, so
+ * the kill is likely, but not certain, to interrupt a write.
  */
 final class ChildWriter {
 

@@ -10,8 +10,8 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the store, byte for byte, with the acknowledged writes and the source files. Allows for source files that
- * change during the tour.
+ * Verifies the store during the crash-recovery demo: compares it, byte for byte, with the acknowledged writes and the
+ * source files. Tolerates source files that change meanwhile.
  */
 final class TourChecker {
 

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * A source file for the tour.
+ * A file that the crash-recovery demo stores as one key and value.
  *
  * @param name the key: the path relative to the folder, with {@code /} as separator on all platforms
  * @param path the file's location

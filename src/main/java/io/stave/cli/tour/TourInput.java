@@ -20,7 +20,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files to store, and those that had to be skipped.
+ * The files that the crash-recovery demo stores, and those that it has to skip.
  *
  * @param origin a description of their source
  * @param files sorted by name

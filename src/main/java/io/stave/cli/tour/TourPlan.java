@@ -6,7 +6,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * A deterministic schedule of the writes to each file.
+ * The workload of the crash-recovery demo: which files are kept, overwritten or deleted, and in what order.
+ * Deterministic.
  *
  * @param segmentLength the store's segment length in bytes
  * @param files in the order of their initial puts

@@ -7,11 +7,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * One write of the tour, executed by either the parent or the child.
+ * One write of the crash-recovery demo, executed by either the parent or the child process.
  *
  * @param kind put, overwrite or delete
  * @param index the file's index in the plan
- * @param draft whether to write the draft value, which is overwritten later
+ * @param draft whether to write a placeholder value, which the file's real contents overwrite later
  */
 record TourWrite(Ack.Kind kind, int index, TourFile file, boolean draft) {
 

@@ -12,7 +12,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Owns the tour's temporary directory and child process, and cleans up both on close or JVM shutdown. */
+/**
+ * Owns the crash-recovery demo's temporary directory and child process, and cleans up both on close or JVM shutdown.
+ */
 final class Workspace implements AutoCloseable {
 
     private static final long CLOSE_TIMEOUT_SECONDS = 10;

@@ -32,10 +32,10 @@ import javax.management.openmbean.CompositeData;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watchdog for heap exhaustion. When the heap is nearly full it closes all connections, to free memory that escaped
- * accounting. Most out-of-memory errors fail only one request, but if allocation keeps failing for several seconds or
- * an event loop has died, the server can neither respond nor stop. The watchdog then halts the process so that a
- * supervisor can restart it.
+ * A watchdog for heap exhaustion. When the heap is nearly full it closes all connections, to free memory that the
+ * {@code MemoryBudget} does not track. Most out-of-memory errors fail only one request, but if allocation keeps failing
+ * for several seconds or an event loop has died, the server can neither respond nor stop. The watchdog then halts the
+ * process so that a supervisor can restart it.
  */
 public final class MemoryGuard implements Runnable {
 

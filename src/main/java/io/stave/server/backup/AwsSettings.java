@@ -31,8 +31,8 @@ import software.amazon.awssdk.regions.providers.SystemSettingsRegionProvider;
 import software.amazon.awssdk.utils.SystemSetting;
 
 /**
- * AWS settings from the environment and {@code ~/.aws}. A setup that works with the AWS CLI works here, except that the
- * instance metadata service is queried only on request, since most machines have none.
+ * Loads the AWS region and credentials from the environment and {@code ~/.aws}. A setup that works with the AWS CLI
+ * works here, except that the instance metadata service is queried only on request, since most machines have none.
  */
 final class AwsSettings {
 

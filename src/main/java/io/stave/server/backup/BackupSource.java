@@ -2,7 +2,10 @@ package io.stave.server.backup;
 
 import java.time.Duration;
 
-/** A running server, as seen by the backup scheduler. */
+/**
+ * What the backup scheduler needs from a running server: its identity, its role in the cluster, and a way to create a
+ * backup.
+ */
 public interface BackupSource extends Checkpoint.Source {
 
     /** {@return the server id, as in {@link Checkpoint#server}} */

@@ -21,8 +21,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file transfer of one running backup. It uploads the files that the target lacks and pins all of them against
- * deletion.
+ * The file transfer of one running backup. It uploads the files that the target lacks, and protects every file that the
+ * backup needs from garbage collection until the backup is complete.
  */
 final class BackupTransfer {
 

@@ -24,8 +24,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The backups in a target: content-addressed files, and manifests that list them. Any number of processes may use a
- * repository concurrently, without locks.
+ * A backup repository: the content-addressed files in a {@link BackupTarget}, and one manifest per backup that lists
+ * its files. Any number of processes may use a repository concurrently, without locks.
  *
  * <p><b>Why a needed file is never deleted.</b> A new backup may reuse a file only if it was uploaded recently or a
  * live backup lists it, and a long-running backup rechecks this every few hours. The files of a deleted backup, and all

@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Backs up a sharded cluster. Each node {@linkplain #store uploads} some shards, with a provisional manifest that pins
- * their files. When all are done, one node {@linkplain #complete combines} the manifests into a backup.
+ * Backs up a sharded cluster. Each node {@linkplain #store uploads} some shards, with a provisional manifest that
+ * protects their files from garbage collection. When all are done, one node {@linkplain #complete combines} the
+ * manifests into a backup.
  */
 public final class ShardUpload {
 

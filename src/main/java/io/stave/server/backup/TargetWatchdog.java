@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A watchdog that tracks pending operations on backup targets and their deadlines. A network file system may hang
- * forever, and the blocked thread can neither report that nor be interrupted.
+ * Detects hung operations on backup targets by tracking each pending one with a deadline. A network file system may
+ * hang forever, and the blocked thread can neither report that nor be interrupted.
  */
 final class TargetWatchdog {
 

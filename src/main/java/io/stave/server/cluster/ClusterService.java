@@ -80,7 +80,7 @@ import org.jspecify.annotations.Nullable;
  * the disks of a quorum and survives the loss of the other nodes. Any node accepts any request and forwards it if
  * necessary. Every node holds all data until the cluster is split into {@linkplain Shards shards}.
  *
- * <p>Reads are linearizable, except at {@link Consistency#ONE}, where they see this node's state.
+ * <p>Reads are linearizable, except at {@code Consistency#ONE}, where they return this node's possibly stale data.
  */
 public final class ClusterService implements KeyValueService {
 

@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 
-/** {@code stave cluster status}. */
+/** {@code stave cluster status}: shows each node's role, replication lag and disk usage. */
 @Command(name = "status", header = "Show each node's role, replication lag and disk usage.")
 public final class ClusterStatusCommand extends NodeCommand {
 

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code stave cluster handoffs}. */
+/**
+ * {@code stave cluster handoffs}: lists, applies or drops writes that a node queued while the leader was unreachable
+ * and that the leader later rejected.
+ */
 @Command(
         name = "handoffs",
         header = "List, apply or drop handed-off writes that arrived too late.",

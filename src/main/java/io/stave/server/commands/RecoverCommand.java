@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code stave cluster recover}. */
+/** {@code stave cluster recover}: forces a cluster to continue after the permanent loss of a majority of its voters. */
 @Command(
         name = "recover",
         header = "Recover from the permanent loss of a majority of the voters.",

@@ -15,7 +15,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write load of the cluster tour. Each client writes new keys in sequence and fails over to another node on error.
+ * The write load of the failover demo, {@code stave cluster tour}. Each client writes new keys in sequence and fails
+ * over to another node on error.
  */
 final class TourClients implements AutoCloseable {
 

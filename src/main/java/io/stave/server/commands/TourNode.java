@@ -16,7 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** A node of the cluster tour, running in a child process. */
+/** A node of the failover demo, {@code stave cluster tour}, running in a child process. */
 final class TourNode {
 
     private static final Pattern URL = Pattern.compile("http://127\\.0\\.0\\.1:(\\d+)/");

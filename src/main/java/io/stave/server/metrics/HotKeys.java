@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the most frequently requested keys by sampling. Each sample stands for a number of requests, and the last few
- * thousand samples are kept.
+ * Finds the most frequently requested keys by sampling. Each sample is weighted by the number of requests that it
+ * represents, and the last few thousand samples are kept.
  */
 public final class HotKeys {
 

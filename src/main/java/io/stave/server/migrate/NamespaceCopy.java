@@ -34,9 +34,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replicates one namespace: it lists all keys, then applies the changes made since. Its position is a record in the
- * copy, written atomically with the data it covers, so it resumes after a crash. Not thread-safe, except for the
- * statistics.
+ * Replicates one namespace for {@code stave follow}: it lists all keys, then applies the changes made since. Its
+ * position is a record in the copy, written atomically with the data it covers, so it resumes after a crash. Not
+ * thread-safe, except for the statistics.
  */
 final class NamespaceCopy {
 

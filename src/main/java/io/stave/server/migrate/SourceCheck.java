@@ -9,8 +9,9 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies that the server still has the data that the copy was made from. Cursors identify the data and its history,
- * so the copy needs no other record of its source. Shared by the threads of all namespaces.
+ * For {@code stave follow}, verifies that the followed server is still the one that the local copy was made from, and
+ * has not been restored to an earlier state. Change feed cursors identify a data set and its history, so the copy needs
+ * no other record of its source. Shared by the threads of all namespaces.
  */
 final class SourceCheck {
 

@@ -15,8 +15,9 @@ import io.stave.server.util.MemoryBudget.Share;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Streams an oversized argument to the service as it arrives, if it is the value of a {@code SET}-like command. Any
- * other oversized argument is discarded, and the command reports the error when it executes.
+ * Handles a Redis argument that is too large to buffer. If it is the value of a {@code SET}-like command, it is
+ * streamed to the key-value service as it arrives. Any other such argument is discarded, and the command reports the
+ * error when it executes.
  */
 public final class IncomingValue implements RespParser.LargeArgumentSink {
 

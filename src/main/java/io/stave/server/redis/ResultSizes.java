@@ -10,7 +10,10 @@ import io.stave.server.service.Value;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Estimates the memory that service results hold until their replies are written. */
+/**
+ * Estimates how much memory the result of a Redis command occupies until its reply is written, for the connection's
+ * memory accounting.
+ */
 public final class ResultSizes {
 
     /** Per-key overhead in a page. */

@@ -24,12 +24,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Transactions that are applied in memory and then written to the store as one batch. Each sees the uncommitted writes
- * of the previous ones. Confined to the writing thread. {@link LocalApplyBatch} and {@link ReplicatedApplyBatch} differ
- * in how versions are assigned and where quotas are enforced.
+ * Applies a series of transactions in memory and collects their writes, which then go to the store as one batch. Each
+ * transaction sees the uncommitted writes of the previous ones. Confined to the writing thread. {@link LocalApplyBatch}
+ * and {@link ReplicatedApplyBatch} differ in how versions are assigned and where quotas are enforced.
  *
- * <p>Consecutive partial updates of a key are coalesced: the store receives only the last state, and the value counts
- * once towards the limits.
+ * <p>Consecutive partial updates of a key, such as appends or changes to hash fields, are coalesced: the store receives
+ * only the last state, and the value counts once towards the limits.
  */
 abstract class ApplyBatch extends KeyState {
 

@@ -25,8 +25,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores values longer than one chunk. Each chunk is a record in the store. The key's own record refers to them and is
- * written last, which makes the write atomic.
+ * Stores large values by splitting them into chunks of {@link Value#CHUNK_LENGTH} bytes, each a record in the store.
+ * The key's own record refers to them and is written last, which makes the write atomic.
  *
  * <p>Chunks are not deleted when their key is overwritten, deleted or expired, or when an upload is abandoned. Instead,
  * each upload leaves a record that names its key, and a periodic garbage collection deletes chunks that their key no

@@ -20,8 +20,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which keys of a replica expire next, since the store expires keys silently. It scans the store once and then
- * follows every write. If there are too many keys, it drops those that expire last and rescans when there is room.
+ * Detects when a replica's keys expire, for keyspace notifications, since the store reports no such events. It scans
+ * the store once and then follows every write. If there are too many keys, it stops tracking those that expire last and
+ * rescans when there is room.
  *
  * <p>One thread scans and reports expired keys; the apply thread reports writes.
  */

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The source of the write and expiry events of {@link KeyValueService#listen}, for the shards that this node leads.
- * While there is an expiry listener, one thread polls all local replicas. Followers track expiries silently, so that
- * they can take over.
+ * While there is an expiry listener, one thread polls all local replicas. Followers track expiries without reporting
+ * them, so that they can take over after an election.
  */
 public final class KeyEventSource implements AutoCloseable {
 

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.function.IntToLongFunction;
 
 /**
- * The batch of a standalone server, in which each write gets its own version and is checked against its namespace's
- * quota. Reads and dry runs also use one, without committing it.
+ * The {@link ApplyBatch} of a standalone server, in which each write gets its own version and is checked against its
+ * namespace's quota. Reads and dry runs also use one, without committing it.
  */
 final class LocalApplyBatch extends ApplyBatch {
 

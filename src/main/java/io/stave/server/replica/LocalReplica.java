@@ -17,10 +17,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data of a standalone server. The store is the log: it orders the writes, assigns their versions and syncs them.
+ * The data of a standalone server. There is no separate log: the store itself orders the writes, assigns their versions
+ * and syncs them.
  *
- * <p>If the data comes from a cluster's backup, versions continue far above that cluster's, at a fixed offset from the
- * store's own.
+ * <p>If the data comes from a cluster's backup, a fixed offset is added to the store's versions, so that clients never
+ * see a version that the cluster had already used.
  */
 public final class LocalReplica extends AbstractReplica {
 

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The applied index is stored in the same batch as the writes of the last entry, so a restart knows exactly where to
  * resume. The log has everything that the store may lose, so nothing is synced here.
  *
- * <p>Keys expire by the time of the log, and thus between the same two entries on all replicas. Readers are given
- * wall-clock times, whose offset the nodes agree on ({@link ReplicaState#behind}).
+ * <p>Keys expire by the timestamps of the log entries, and thus between the same two entries on all replicas. For
+ * readers, those times are converted to wall-clock times with a replicated offset ({@link ReplicaState#behind}).
  */
 public final class Replica extends AbstractReplica {
 

@@ -41,10 +41,11 @@ import org.jspecify.annotations.Nullable;
  * The change feed of a cluster replica, in log order: recent changes come from memory, older ones from disk. Positions
  * are log versions, so a reader can resume on any replica.
  *
- * <p>The store drops tombstones, at different times on each replica. So while the feed has readers, a <em>mark</em> is
- * periodically written through the log. While an unexpired mark exists, every replica records deletes and expiring puts
- * in separate <em>notes</em>. Notes live slightly longer than the marks before them, so a reader at or after a live
- * mark has missed nothing. Marks and notes are ordinary data, which new replicas and child shards inherit.
+ * <p>The feed cannot rely on the store's tombstones, which each replica drops at a different time. Instead, it uses two
+ * kinds of internal records with a TTL. A <em>mark</em> says that the feed has readers, and is written through the log
+ * periodically while it does. A <em>note</em> records a delete or an expiring put, and is written by every replica
+ * while an unexpired mark exists. Notes live slightly longer than the marks before them, so a reader at or after an
+ * unexpired mark has missed nothing. Both are ordinary data, which new replicas and split-off shards inherit.
  */
 public final class ReplicaChanges {
 

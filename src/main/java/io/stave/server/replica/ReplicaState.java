@@ -30,7 +30,7 @@ import java.time.InstantSource;
  * The metadata of a {@link Replica}, as kept in its store, and the operations that seed a replica from existing data.
  *
  * @param index the index of the last applied entry, or 0
- * @param time that entry's log time, in epoch milliseconds
+ * @param time that entry's timestamp in log time, the clock by which keys expire, in epoch milliseconds
  * @param slots the slots that the replica owns
  * @param epoch the number of cluster recoveries before the last version was assigned
  * @param behind the agreed number of milliseconds by which log time lags the wall clock

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** An upload in a cluster, which sends the chunks to the replicas through their log. */
+/** Uploads a large value in a cluster, replicating each chunk through the Raft log. */
 public final class ReplicatedUpload extends ChunkedUpload {
 
     private final TransactionLog pieces;

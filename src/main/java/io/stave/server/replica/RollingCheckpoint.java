@@ -7,7 +7,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 
-/** A checkpoint that is updated in place, in a dedicated directory. */
+/**
+ * Keeps a checkpoint of a store up to date in a dedicated directory. Updating it is incremental, and so cheaper than
+ * taking a new one.
+ */
 final class RollingCheckpoint {
 
     private RollingCheckpoint() {}

@@ -16,8 +16,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a replica's changes from disk in log order, merging stored puts with the notes of deletes and expiring values.
- * Not thread-safe.
+ * Reads a replica's change feed from disk in log order. It merges the stored puts with the separate records of deletes
+ * and expiries, which {@link ReplicaChanges} calls notes. Not thread-safe.
  */
 final class StoredChanges {
 

@@ -23,8 +23,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The private, optimistic view on which one or more {@link Procedure}s run in sequence. It records the keys read from
- * the store and the commands that wrote something, which together form the transaction for the log.
+ * An optimistic transaction in which one or more {@link Procedure}s, such as Lua scripts, run in sequence. It buffers
+ * their writes and records the keys that they read. At the end, the writes are committed as one transaction on the
+ * condition that none of those keys has changed.
  */
 public final class TransactionDraft extends ApplyBatch implements Procedure.Data {
 

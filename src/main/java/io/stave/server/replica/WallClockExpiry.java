@@ -22,8 +22,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An absolute expiry of a key in a cluster. The log can store it only in log time, so when the offset between log time
- * and the wall clock changes, the expiry must be corrected.
+ * A record of a key's absolute expiry in a cluster, as set by {@code EXPIREAT}. Replicas expire keys by a monotonic
+ * clock, the log time, so the stored expiry must be corrected whenever the offset between that clock and the wall clock
+ * changes.
  *
  * @param timeOfDay the wall-clock expiry in epoch milliseconds
  * @param ofLog the expiry in log time, as written

@@ -7,16 +7,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * A shard split off from a parent, whose data it starts with. The parent keeps that data unchanged until this record is
- * deleted, so that every member can still make its copy.
+ * The record that a split leaves in the parent shard, describing the new shard. Each node creates its replica of the
+ * child by copying the parent's data, so the parent keeps the moved keys unchanged until this record is deleted.
  *
  * @param group the child's Raft group number
  * @param slots the slots that it took over
  * @param members its initial nodes
  * @param version the version of the split entry; the child's versions continue after it, since versions never decrease
  * @param time the time of that entry, in epoch milliseconds
- * @param epoch the inherited {@link RaiseVersions#KEY} record, or 0
- * @param behind the inherited {@link ExpiryTimeBase#BEHIND} record, or 0
+ * @param epoch the parent's recovery epoch ({@link RaiseVersions#KEY}), or 0
+ * @param behind the offset of the parent's expiry clock from the wall clock ({@link ExpiryTimeBase#BEHIND}), or 0
  */
 public record ChildShard(
         int group, Slots slots, List<String> members, long version, long time, long epoch, long behind) {

@@ -1,7 +1,8 @@
 package io.stave.server.service;
 
 /**
- * Converts expiries to a clock other than the wall clock, such as the log time of a cluster.
+ * Converts clients' TTLs and wall-clock expiry times to the clock by which a replica expires keys. In a cluster that is
+ * the log time, a monotonic clock that may lag behind the wall clock.
  *
  * @param now the current time on that clock, from which TTLs count
  * @param behind how many milliseconds that clock is behind the wall clock

@@ -8,12 +8,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write that a node accepted while it could not reach the leader, and delivers later. If it arrives too late, the
- * result is {@link Status#NOT_DONE} and {@link Result#number()} is the ordinal of a {@link Refusal}.
+ * A write that a node accepted while it could not reach the leader, and delivers later (hinted handoff). Conflicts are
+ * resolved by last-write-wins. If the write loses or is too old, the result is {@link Status#NOT_DONE} and
+ * {@code Result#number()} is the ordinal of a {@code Refusal}.
  *
  * @param write an {@linkplain #isEligible eligible} put or delete
- * @param taken when the node accepted it, in log time. The wall clock may be reset, whereas an isolated node keeps
- *     advancing log time
+ * @param taken when the node accepted it, in log time, the monotonic clock that timestamps log entries
  * @param since the time in the shard's log up to which the node had seen its writes
  * @param known the highest version that the node had seen in the shard, needed because log time may stand still across
  *     entries. With {@link #NO_VERSION} only times are compared

@@ -4,9 +4,9 @@ import io.stave.server.service.ServiceTransaction.Outcome;
 import java.util.List;
 
 /**
- * Server-side logic, such as a script, that accesses keys atomically beyond single {@link Command}s. Only the leader of
- * the keys' shard runs it: its reads are logged as conditions and its writes as commands. So clocks and random numbers
- * cannot make replicas diverge.
+ * Server-side logic, such as a Lua script, that reads and writes keys atomically. Only the leader of the keys' shard
+ * runs it, and only its effects are replicated: its reads as conditions and its writes as {@link Command}s. So clocks
+ * and random numbers cannot make replicas diverge.
  */
 @FunctionalInterface
 public interface Procedure {

@@ -6,8 +6,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The contents of a value after a series of partial updates, so that each update costs its own size and not that of the
- * value.
+ * The contents of a value after a series of partial updates, such as appends or changes to hash fields. It avoids
+ * copying the whole value for each update.
  *
  * <p>A revision is logically immutable: it is its parent plus one edit. All revisions of a series share one mutable
  * buffer, which holds the revision used last. Returning to an earlier revision, as after a rollback, replays the edits.

@@ -6,8 +6,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A spare slot for a connection accepted beyond the connection limit. It serves health probes and rejects everything
- * else. If other connections are waiting, it is reclaimed as soon as its deadline passes.
+ * A spare connection slot that lets health probes through when the server is at its connection limit. A connection in
+ * such a slot gets an error for any other request. If other connections are waiting, the slot is reclaimed as soon as
+ * its deadline passes.
  */
 public final class ProbeSlot {
 

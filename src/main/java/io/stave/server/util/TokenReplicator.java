@@ -21,9 +21,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replicates token changes between the nodes of a cluster by three-way merge. The cluster stores the common list; each
- * node has its own file and the common list as last seen. So changes made on several nodes, even while some were down,
- * are all kept.
+ * Synchronizes the access tokens of a cluster's nodes by three-way merge. The inputs are the replicated token list,
+ * this node's token file, and the replicated list as this node last saw it. So changes made on several nodes, even
+ * while some were down, are all kept.
  */
 public final class TokenReplicator {
 

@@ -8,7 +8,10 @@ import io.stave.server.cluster.wire.Fields;
 import io.stave.server.service.Slots;
 import java.util.List;
 
-/** The request with which {@link ClusterBackup} drives the {@link BackupParticipant} of each node. */
+/**
+ * The RPC with which the coordinator of a sharded backup ({@link ClusterBackup}) instructs and polls each node's
+ * {@link BackupParticipant}.
+ */
 public final class BackupProtocol {
 
     /** Asks a node to advance to a step; repeated until it has. */

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The operations with which a {@link Step} changes the cluster. Used on the leader of the home group. */
+/**
+ * The primitive operations through which a {@link Step} changes the cluster. They run on the cluster leader, which is
+ * the leader of the home group (the Raft group of all nodes).
+ */
 interface ClusterOperations extends ControlClient {
 
     /** Executes a transaction in a group, and completes when it is committed. */

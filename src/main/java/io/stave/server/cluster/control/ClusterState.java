@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
  * @param silent the members that do not respond
  * @param ready the members that had all acknowledged writes at their last probe
  * @param joining the nodes that ask to join
- * @param regions the stored regions record
- * @param epochs the history of recoveries
+ * @param regions the region of each node, and the primary region
+ * @param epochs the history of forced recoveries from quorum loss
  * @param forms the stored feature version
  * @param map the stored shard map
- * @param lasting for how many one-second ticks each condition has held
+ * @param lasting for how many one-second ticks each {@link ShardCondition} has persisted
  */
 record ClusterState(
         PeerId self,

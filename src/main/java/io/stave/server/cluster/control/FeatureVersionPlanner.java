@@ -14,9 +14,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Raises the cluster's feature version ({@link FeatureVersions}) once every member reports support for a higher one.
- * The version is stored in the home group, where each node reads it locally. It never goes down, and nodes that support
- * less are rejected.
+ * Raises the cluster's feature version once every member supports a higher one, like etcd's cluster version. New
+ * formats are used only from then on, which makes rolling upgrades safe ({@link FeatureVersions}). The version is
+ * replicated to every node. It never decreases, and nodes that do not support it are rejected.
  */
 final class FeatureVersionPlanner implements Planner {
 

@@ -12,7 +12,9 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Tracks the nodes that ask to join, and whether they and the learners have caught up. */
+/**
+ * Tracks pending requests to join the cluster, and whether joining nodes and learners have caught up with the leader.
+ */
 final class JoinRequests {
 
     /** A joining node repeats its request about once per second. */

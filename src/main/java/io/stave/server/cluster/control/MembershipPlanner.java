@@ -14,8 +14,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plans the membership of the home group. A node joins as a learner. Once it has caught up it is promoted as
- * {@link VoterSequencer} allows, but only if it is in the primary region, so that no write waits for a distant node.
+ * Plans changes to the cluster's membership, which is that of the home group (the Raft group of all nodes). A node
+ * joins as a learner. Once it has caught up it is promoted to voter, in the order that {@link VoterSequencer} chooses.
+ * Only nodes in the primary region are promoted, so that no write waits for a distant node.
  */
 final class MembershipPlanner implements Planner {
 

@@ -13,7 +13,10 @@ import io.stave.server.service.Value;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The steps that change the cluster's nodes, which are the members of the home group. They run on its leader. */
+/**
+ * The controller's {@link Step}s that change the cluster's nodes, such as adding, promoting or removing one. They run
+ * on the cluster leader.
+ */
 sealed interface NodeStep extends Step {
 
     /** Adds a node as a learner, so that no write waits for it while it catches up. */

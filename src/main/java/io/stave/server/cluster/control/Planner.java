@@ -3,8 +3,9 @@ package io.stave.server.cluster.control;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides the next step for one concern, as a pure function of the cluster state: no clock, no I/O and no memory. It
- * therefore continues what an earlier leader began, and repeats steps that had no effect.
+ * One part of the {@link Controller}'s reconciliation logic, such as membership or shard placement. It chooses the next
+ * {@link Step} as a pure function of the {@link ClusterState}, with no clock, I/O or state of its own. A new leader
+ * therefore continues what its predecessor began, and a step that had no effect is proposed again.
  */
 interface Planner {
 

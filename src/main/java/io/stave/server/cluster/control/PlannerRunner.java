@@ -5,7 +5,8 @@ import java.lang.System.Logger.Level;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one {@link Planner} and contains its failures: it is retried on the next tick, and the other planners still run.
+ * Runs one {@link Planner} and isolates its failures: a planner that throws is retried on the controller's next tick,
+ * and the other planners still run.
  */
 final class PlannerRunner {
 

@@ -11,8 +11,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the planners in priority order, and counts how long each condition has held. A new leader starts counting from
- * zero.
+ * Runs the controller's {@link Planner}s in priority order. It also counts how long each {@link ShardCondition} has
+ * persisted, since planners keep no state. A new leader starts counting from zero.
  */
 final class Planners {
 

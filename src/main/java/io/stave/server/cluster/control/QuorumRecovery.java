@@ -49,11 +49,11 @@ import java.util.stream.Stream;
  * Forced recovery from a permanent loss of quorum ({@code stave cluster recover}), comparable to etcd's
  * {@code --force-new-cluster}. It drops the lost nodes and fences them off if they return.
  *
- * <p>Each recovery starts a new epoch with the nodes that respond. Each of them persists the epoch, puts it in its
- * certificate, and stops accepting entries from other epochs, which freezes its log. The node with the most up-to-date
- * log then becomes the only voter, and the others its learners. {@link MembershipPlanner} promotes them, and
- * {@link RecoveryPlanner} recovers the shards. If a node fails midway, the recovery must be repeated in yet another
- * epoch.
+ * <p>Each recovery starts a new <i>epoch</i>, a generation of the cluster that consists of the nodes that respond. Each
+ * of them persists the epoch, puts it in its certificate, and stops accepting entries from other epochs, which freezes
+ * its log. The node with the most up-to-date log then becomes the only voter, and the others its learners.
+ * {@link MembershipPlanner} promotes them, and {@link RecoveryPlanner} recovers the shards. If a node fails midway, the
+ * recovery must be repeated in yet another epoch.
  *
  * <p>If only shards have lost their quorum, the surviving nodes elect a leader as usual, and it removes the lost ones.
  */

@@ -9,7 +9,9 @@ import io.stave.server.cluster.wire.ControlRpc;
 import io.stave.server.cluster.wire.Fields;
 import java.util.List;
 
-/** The requests with which a cluster continues without lost nodes. {@link QuorumRecovery} serves them. */
+/**
+ * The RPCs of a forced recovery from quorum loss ({@code stave cluster recover}). {@link QuorumRecovery} serves them.
+ */
 public final class RecoveryProtocol {
 
     /** An operator's request to recover. */

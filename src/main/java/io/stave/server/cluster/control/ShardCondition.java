@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An observed condition of a shard or replica. Planners act on it only once it has persisted, because reports may be a
- * few seconds old.
+ * A state of a shard or replica that may require action, such as a missing leader, a stalled replica or a high write
+ * rate. Planners act on it only once it has persisted, because the nodes' reports may be a few seconds old.
  *
  * @param replica null if it concerns the whole shard
  */

@@ -15,8 +15,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits shards: first until the requested number is reached, then those that are too large or too busy. The latter
- * wait until {@link ReplicaPlanner} has placed all replicas.
+ * Decides when to split shards: first until the cluster has the number that the operator requested, then whenever a
+ * shard is too large or too busy. Splits for size or load wait until {@link ReplicaPlanner} has placed all replicas.
  */
 final class ShardPlanner implements Planner {
 

@@ -22,7 +22,7 @@ import io.stave.server.service.Value;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** The steps that change shards and their replicas. */
+/** The controller's {@link Step}s that change shards, such as splitting one, or adding or removing a replica. */
 sealed interface ShardStep extends Step {
 
     /** Does nothing, while the planner waits for a change in progress or a condition that may clear by itself. */

@@ -3,8 +3,8 @@ package io.stave.server.cluster.control;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One change to the cluster, either a {@link NodeStep} or a {@link ShardStep}. Every step is idempotent and safe to
- * interrupt.
+ * One change to the cluster that a {@link Planner} proposes and the {@link Controller} executes: a {@link NodeStep} or
+ * a {@link ShardStep}. Every step is idempotent and safe to interrupt.
  */
 sealed interface Step permits NodeStep, ShardStep {
 

@@ -6,10 +6,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Orders the promotions and demotions in a group so that it stays available while a majority of the original voters
- * does. A node is promoted only if the group could survive its immediate failure, and a failed voter is removed before
- * its replacement is promoted. Otherwise four voters with one down would need all three others, where any two of three
- * had been enough.
+ * Orders the promotions and demotions in a Raft group so that no intermediate configuration is less available than the
+ * original one. A node is promoted only if the group could survive its immediate failure, and a failed voter is removed
+ * before its replacement is promoted. For example, adding a fourth voter while one of three is down would raise the
+ * quorum from two to three.
  */
 final class VoterSequencer {
 

@@ -14,7 +14,10 @@ import io.stave.server.service.ServiceTransaction.Outcome;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 
-/** The leader's step of a write: checks it, stamps it with the log time and proposes it to the Raft group. */
+/**
+ * Proposes writes to a Raft group on its leader. It checks that a write can be accepted, for example that the disks
+ * have space, and stamps it with the time by which replicas evaluate expiries ({@link LogClock}).
+ */
 final class Appender {
 
     private static final int CONFIRM_ATTEMPTS = 3;

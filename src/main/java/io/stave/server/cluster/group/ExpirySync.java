@@ -13,7 +13,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the expiries of one group in step with the wall clock.
+ * Keeps the expiry times in one Raft group consistent with the wall clock. Replicas expire keys by a monotonic clock of
+ * their own, the <i>log time</i>, whereas clients use wall-clock times:
  *
  * <pre>
  * wall-clock time = log time + offset

@@ -7,7 +7,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * A node's state for one Raft group. It survives restarts of the group's {@link RaftMember}.
+ * Everything that a node keeps for one Raft group, apart from the running {@link RaftMember}, whose restarts it
+ * survives. A cluster has one group per shard, plus the <i>home group</i> of all nodes, which holds the cluster's
+ * metadata and, in an unsharded cluster, all data.
  *
  * @param number {@link #HOME}, or a shard number
  * @param root the directory of this node's replica

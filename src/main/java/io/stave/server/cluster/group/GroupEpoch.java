@@ -19,7 +19,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Moves one group member into a new epoch when the cluster recovers from a loss of quorum; see {@link QuorumRecovery}.
+ * Applies a forced recovery from quorum loss ({@link QuorumRecovery}) to this node's member of one Raft group. Each
+ * recovery starts a new <i>epoch</i>, which forms the high bits of the Raft term, so leaders from before the recovery
+ * are fenced off.
  */
 public final class GroupEpoch {
 

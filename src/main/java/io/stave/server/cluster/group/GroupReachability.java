@@ -4,8 +4,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Tracks how long this node has been unable to reach a group's leader. The group is probed once per second, but only
- * while there is recent interest in the result.
+ * Tracks how long this node has been unable to reach a Raft group's leader, so that requests can fail fast during an
+ * outage, or be queued for later delivery (hinted handoff). The leader is probed once per second; for a shard, only
+ * while the result has recently been needed.
  */
 public final class GroupReachability {
 

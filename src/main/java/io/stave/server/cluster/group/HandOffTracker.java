@@ -12,9 +12,10 @@ import java.util.function.LongSupplier;
  * to the leader later.
  *
  * <p>A late hand-off must not resurrect a key that was deleted in the meantime, so while hand-offs are possible, every
- * delete leaves a timestamped record. To avoid that cost, recording stops once all nodes report that they are quiet,
- * meaning that they accept no hand-offs. A node withdraws that report four seconds before it accepts its first one
- * ({@link GroupReachability}), and a report is trusted for only three, so recording resumes in time.
+ * delete leaves a timestamped tombstone. To avoid that cost, the leader omits them while all nodes report that they are
+ * <i>quiet</i>: they hold no hand-offs and are not about to accept any. A node stops reporting that four seconds before
+ * it accepts its first hand-off ({@link GroupReachability}), and a report is valid for only three seconds, so the
+ * tombstones resume in time.
  */
 public final class HandOffTracker {
 

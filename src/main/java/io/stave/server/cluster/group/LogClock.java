@@ -6,8 +6,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group's log time in milliseconds, by which its keys expire. It only moves forward, at the rate of the leader's
- * monotonic clock and independently of any wall clock, so a key with a TTL of 30 seconds lives for 30 seconds.
+ * The clock by which the keys of a Raft group expire. Its reading in milliseconds, the <i>log time</i>, is stamped on
+ * every log entry, so all replicas expire a key at the same point in the log. It advances at the rate of the leader's
+ * monotonic clock, independently of any wall clock, so a key with a TTL of 30 seconds lives for 30 seconds.
  *
  * <p>A TTL counts from the acknowledgement, whose time the leader does not know when it appends the write. Entries are
  * therefore stamped {@link #SLACK_MILLIS} behind log time, and the clock stops once a write has waited

@@ -4,8 +4,8 @@ import com.alipay.sofa.jraft.util.JRaftSignalHandler;
 
 /**
  * Keeps JRaft from installing a handler for SIGUSR2, which the JVM uses to suspend threads for the flight recorder.
- * JRaft leaves the signal alone if any of its handlers fails to load, and finds this one through
- * {@code META-INF/services}.
+ * This is a JRaft signal handler, registered in {@code META-INF/services}, that deliberately fails to load, because
+ * JRaft then leaves the signal alone.
  */
 public final class NoSignals implements JRaftSignalHandler {
 

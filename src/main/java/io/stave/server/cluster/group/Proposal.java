@@ -10,7 +10,10 @@ import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import java.util.concurrent.CompletableFuture;
 
-/** A log entry that this node has proposed as the leader, until it is applied or JRaft gives up on it. */
+/**
+ * A write that this node has proposed to Raft as the leader. Holds the future for its result until the entry is applied
+ * or JRaft reports a failure.
+ */
 public final class Proposal implements Closure {
 
     private final CompletableFuture<Attempt<Outcome>> result = new CompletableFuture<>();

@@ -11,8 +11,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Creates copies of a replica's data that share its immutable segment and hint files. It keeps one checkpoint and
- * updates it incrementally, because a fresh one would read the whole store each time.
+ * Creates cheap copies of a replica's store, such as Raft snapshots, by hard-linking its immutable segment and hint
+ * files. The copies are made from one checkpoint that is updated incrementally, because a fresh checkpoint would read
+ * the whole store each time.
  */
 public final class ReplicaFiles {
 

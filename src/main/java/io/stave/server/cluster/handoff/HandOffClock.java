@@ -5,11 +5,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The clock that timestamps hand-offs. It follows the home group's log time and never goes back.
+ * Timestamps hand-offs (writes that a node accepts while it cannot reach the leader), so that last-write-wins can order
+ * them against the writes in the Raft log. It follows the {@code LogClock} of the home group, the Raft group of all
+ * nodes, and never goes back.
  *
- * <p>Log time stands still while a group has no leader, whereas an isolated node keeps counting. So a timestamp may be
- * unreliable, and the shards' log times drift from the home group's. A timestamp is therefore converted to the shard's
- * log time before delivery. If that has stood still meanwhile, the write appears older than it is and loses conflicts.
+ * <p>A group's clock stops while it has no leader, whereas an isolated node keeps counting. This has two consequences.
+ * A timestamp may be too high, and is then marked as unreliable. And the shards' clocks drift from the home group's, so
+ * a timestamp is converted to the shard's clock before delivery. If that clock has stopped meanwhile, the write appears
+ * older than it is and loses conflicts.
  */
 final class HandOffClock {
 

@@ -36,8 +36,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers pending hand-offs to the log once the leader is reachable again. Those rejected as too late are kept until
- * an operator applies or drops them.
+ * Delivers hand-offs (writes that this node accepted while it could not reach the leader) once the leader is reachable
+ * again. Those that it rejects, for example because the key has a newer write, are kept until an operator applies or
+ * drops them.
  */
 public final class HandOffDelivery implements AutoCloseable {
 

@@ -14,7 +14,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The peers that keep copies of this node's hand-offs. */
+/**
+ * The peers that keep second copies of this node's hand-offs (writes accepted while the leader was unreachable), so
+ * that those survive the loss of this node.
+ */
 public interface HandOffPeers extends ControlClient, ControlServer {
 
     /** The peers that currently respond. */

@@ -10,7 +10,10 @@ import io.stave.server.cluster.wire.Fields;
 import java.util.Base64;
 import java.util.List;
 
-/** The requests about hand-offs. {@link HandOffService} and {@link HandOffDelivery} serve them. */
+/**
+ * The RPCs for hinted handoff: storing a copy of a queued write on a peer, and listing, applying or dropping writes
+ * that the leader has rejected. {@link HandOffService} and {@link HandOffDelivery} serve them.
+ */
 public final class HandOffProtocol {
 
     /** Stores a second copy of a hand-off on the receiving node. */

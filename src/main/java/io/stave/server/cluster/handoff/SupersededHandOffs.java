@@ -11,9 +11,10 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hand-offs that a later write has superseded in the log, but perhaps not yet in the local replica. Reads at
- * {@code one} return them meanwhile, because the replica's value is older still. They are kept only in memory, so that
- * none can be delivered over the later write.
+ * Keeps reads at consistency {@code one} from going back in time. When the leader rejects a hand-off (a write queued
+ * while it was unreachable) because the key has a newer write, the local replica may not have that write yet, and its
+ * value is older than the hand-off that clients have already read. Reads therefore return the hand-off until the
+ * replica has caught up. It is kept only in memory, so that it can never be delivered again.
  */
 final class SupersededHandOffs {
 

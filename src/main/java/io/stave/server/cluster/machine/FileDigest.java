@@ -9,8 +9,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
 /**
- * Identifies a store file by its content. Trailing zeros are ignored, because a store writes zeros ahead and truncates
- * them at the next open.
+ * Identifies a store file by its content. Trailing zeros are ignored, because a store preallocates files by
+ * zero-filling them and truncates the unused part at the next open.
  *
  * @param length the length with trailing zeros
  * @param filled the length without them

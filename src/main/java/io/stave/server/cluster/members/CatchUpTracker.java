@@ -10,11 +10,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects whether a shard replica keeps up with its leader. It compares views taken a few seconds apart, because the
- * two nodes' reports are up to two seconds old and not simultaneous. Not thread-safe.
+ * Detects whether a shard replica keeps up with its leader. It compares the nodes' reported positions a few seconds
+ * apart, because the two nodes' reports are up to two seconds old and not simultaneous. Not thread-safe.
  *
- * <p>Progress is counted in steps, so that a trickle counts as none: one step per {@link #TIMEOUT_SECONDS} is about 2
- * Mbit/s, a fifth of the bandwidth that a link needs.
+ * <p>Progress is counted in steps of {@link #STEP_BYTES} or {@link #STEP_ENTRIES}, so that a replica that barely
+ * advances counts as stalled. One step per {@link #TIMEOUT_SECONDS} is about 2 Mbit/s, a fifth of the minimum bandwidth
+ * between nodes.
  */
 public final class CatchUpTracker {
 

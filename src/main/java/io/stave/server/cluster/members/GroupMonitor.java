@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Acts on the peers' reports for one group that has a local replica: a missing leader, low disk space, followers that
- * need a snapshot, and diverged data. Confined to the polling thread.
+ * Checks the peers' status reports for one Raft group that has a replica on this node, and reacts to a missing leader,
+ * low disk space, followers that need a snapshot, and diverged data. Confined to the polling thread.
  */
 final class GroupMonitor {
 

@@ -30,8 +30,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks whether this node is a member of the cluster. It asks for a new node to be added, and detects when the node
- * has been removed or dropped by a recovery.
+ * Tracks whether this node is a member of the cluster. While the node is joining, it asks the cluster to add it.
+ * Afterwards it detects when the node has been removed, by an operator or by a forced recovery from quorum loss.
  */
 public final class LocalMembership {
 

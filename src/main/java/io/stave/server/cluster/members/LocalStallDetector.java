@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Detects a stalled local replica, in half the time after which the controller replaces it. */
+/**
+ * Detects a shard replica on this node that is behind its leader and makes no progress, so that the node can report the
+ * problem. It does so after half the timeout at which the controller replaces the replica.
+ */
 final class LocalStallDetector {
 
     private final Endpoint self;

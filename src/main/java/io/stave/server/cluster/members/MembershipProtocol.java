@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The requests with which nodes and operators change the cluster. Any node accepts them; all but {@link #JOIN} and
- * {@link #SHARDS} are forwarded to the leader.
+ * The RPCs with which joining nodes and operators change the cluster's membership, primary region and shard count. Any
+ * node accepts them; all but {@link #JOIN} and {@link #SHARDS} are forwarded to the leader.
  */
 public final class MembershipProtocol {
 

@@ -15,16 +15,16 @@ import java.util.List;
  * What a node reports about itself to its peers, once per second. {@link ReportBuilder} builds it.
  *
  * @param state as shown to operators
- * @param time the log time of the last entry that it has applied
- * @param logTime the current log time of the home group
+ * @param time the timestamp of the last entry that it has applied, in log time (see {@code LogClock})
+ * @param logTime the current log time of the home group, the Raft group of all nodes
  * @param latest the wall-clock time of its most recent write in any shard, in epoch milliseconds
  * @param clock its own wall clock
  * @param compared the result of the last replica comparison
  * @param zone its failure domain; empty if none is configured
  * @param weight its share of the data, relative to other nodes
  * @param replicas its replicas of shards
- * @param calm whether it is accepting no hand-offs
- * @param settled up to which log time it has resolved all hand-offs that it accepted
+ * @param calm whether it holds no hand-offs (writes queued for an unreachable leader) and is not about to accept any
+ * @param settled the log time up to which none of its hand-offs is still pending
  * @param forms the highest feature version that it supports, see {@link FeatureVersions}
  */
 public record NodeReport(

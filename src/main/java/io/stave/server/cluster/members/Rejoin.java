@@ -32,8 +32,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Makes a node that has lost state rejoin its cluster as a new member at the same address. Its old data is set aside
- * until it has received everything from its peers.
+ * Makes a node that has lost acknowledged Raft state, for example because its directory was restored from an older
+ * copy, rejoin its cluster as a new member at the same address. Its old data is set aside until it has received
+ * everything from its peers.
  */
 public final class Rejoin {
 

@@ -12,7 +12,10 @@ import io.stave.server.cluster.wire.Fields;
 import io.stave.server.service.MemberState;
 import java.util.List;
 
-/** The requests with which nodes exchange their state. {@link PeerMonitor} serves them. */
+/**
+ * The RPCs with which nodes poll each other's status, which also serve as heartbeats for failure detection.
+ * {@link PeerMonitor} serves them.
+ */
 public final class StateProtocol {
 
     /** The heartbeat: each node polls every peer once per second. */

@@ -7,10 +7,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's {@link Epochs} as messages carry them. {@link Epochs#fromPeer} interprets it.
+ * The wire representation of a node's history of forced recoveries from quorum loss ({@link Epochs}), each of which
+ * starts a new epoch. {@link Epochs#fromPeer} interprets it.
  *
  * @param number of the current epoch
- * @param lost the nodes without which the current epoch began
+ * @param lost the nodes that the latest recovery removed
  * @param history all epochs; null from the first release, which sends only the current one
  */
 public record EpochInfo(

@@ -41,8 +41,9 @@ import org.jspecify.annotations.Nullable;
  * they are in the log, and only the newest one per key is kept. Those that the log rejects as too late stay until an
  * operator applies or drops them.
  *
- * <p>Pending items are stored under 0 and the stored key, rejected ones under 1 and their {@link Item#id}. Under 2 and
- * the id are markers for copies that this node has dealt with, kept until the originating node knows.
+ * <p>The first byte of a key gives the kind of record. 0, followed by the written key, is a pending hand-off. 1,
+ * followed by the {@code Item#id}, is a rejected one. 2, followed by the id, marks a peer's hand-off whose copy this
+ * node has already processed, and is kept until that peer knows.
  */
 public final class HandOffStore implements AutoCloseable {
 

@@ -9,11 +9,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a message in which two nodes compare their {@link PeerMemory}.
+ * The part of a heartbeat with which two nodes detect that one of them has lost Raft state. Each sends its own start
+ * history and log positions, and those that it last saw from the other; see {@link PeerMemory}.
  *
- * @param sender the sender's own start and logs; null if it sent none, as earlier releases do
+ * @param sender the sender's start history and log positions; null if it sent none, as earlier releases do
  * @param receiver what the sender remembers of the receiver
- * @param receiverName which node that memory is about: another one may have its address by now
+ * @param receiverName the id of the intended receiver, since another node may have taken over its address
  */
 public record MemoryExchange(@Nullable Known sender, Known receiver, String receiverName) implements ControlMessage {
 

@@ -14,10 +14,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Detects nodes that have lost state, by having each node remember its peers' last start and log positions. A node that
- * was restored from an older copy, or whose disk dropped synced writes, could help elect a leader that lacks
- * acknowledged writes. So nodes compare what they remember before they exchange votes, and one that has lost state
- * stops participating.
+ * Detects nodes that have lost Raft state. Each node persists the {@link StartHistory} and the log positions that its
+ * peers last reported. A node that was restored from an older copy, or whose disk dropped synced writes, could help
+ * elect a leader that lacks acknowledged writes. So nodes compare what they remember before they exchange votes, and
+ * one that has lost state stops participating.
  */
 public final class PeerMemory {
 

@@ -5,7 +5,11 @@ import io.stave.server.replica.ReplicaState;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
-/** The last known log time and version of each group that has no replica on this node. */
+/**
+ * The clock reading ({@code LogClock}) and highest version that the leader last reported, for each shard that has no
+ * replica on this node. A write that this node queues while that leader is unreachable ({@code HandOff}) carries them,
+ * to identify the writes that came before it.
+ */
 public final class RemoteLogPositions {
 
     /** Log times, by group. */

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
  * The time until which a request may be retried. The {@link Router} sets it once for the whole request: finding the
  * shard, waiting for a leader, and trying successive nodes.
  *
- * @param nanos a value of {@link NodeHost#nanos}
+ * @param nanos the deadline on the monotonic clock, {@link NodeHost#nanos}
  */
 record Deadline(NodeHost machine, long nanos) {
 

@@ -7,7 +7,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/** Tracks when the change feed of this node last had every acknowledged write of each shard. Thread-safe. */
+/**
+ * Measures how far this node's change feed may lag behind the cluster. For each shard, it records the last time at
+ * which the feed was confirmed to have every acknowledged write. Thread-safe.
+ */
 final class FeedLag {
 
     private final ShardSource shards;

@@ -22,8 +22,8 @@ import java.util.function.Supplier;
  * The leader's entry point for writes, both local ones and those that another node's {@link LeaderClient} forwards.
  *
  * <p>A forwarded request is an encoded transaction. The reply is in the format of {@link OutcomeCodec}, or empty if the
- * write was not executed and can be retried. An empty request asks for a reply once this node has every acknowledged
- * write.
+ * write was not executed and can be retried. An empty request is a read barrier: it completes once this node has
+ * applied every acknowledged write.
  */
 public final class LeaderService {
 

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends procedure calls to a group's leader.
+ * Sends calls of a {@code Procedure}, such as a Lua script, to the leader of a Raft group, which runs them.
  *
  * <p>A request is the number of calls (4 bytes) and, for each call: a read-only flag (1), its id (8), a retry flag (1),
  * the number of keys (4), each key with its length (2), and the payload with its length (4). The response is a count

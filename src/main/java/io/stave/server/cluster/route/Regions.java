@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The regions of the nodes, and the primary region, whose nodes are the voters. Stored in the home group under
- * {@link #KEY} once any node has declared a region.
+ * The region of each node, and the cluster's primary region. Only nodes in the primary region vote; all others are
+ * learners. Stored in the cluster's metadata under {@link #KEY} once any node has declared a region.
  *
  * @param version the record's version; 0 if there is none
  * @param primary empty if no node has declared a region

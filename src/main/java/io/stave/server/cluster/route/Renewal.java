@@ -16,8 +16,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restarts the TTLs of a write whose reply was delayed, so that a client that is told it has a lock for one second has
- * it for one second. A key that another write has superseded needs no renewal.
+ * A follow-up transaction that restarts the TTLs set by a write whose reply was delayed. Without it, a client could be
+ * told that it holds a lock for one second when most of that second has already passed. A key that another write has
+ * superseded needs no renewal.
  */
 final class Renewal {
 

@@ -10,7 +10,10 @@ import io.stave.server.cluster.wire.ControlRpc;
 import io.stave.server.cluster.wire.Fields;
 import org.jspecify.annotations.Nullable;
 
-/** The requests with which the controller places replicas. {@link LocalShards} serves them. */
+/**
+ * The RPCs with which the cluster's controller creates and deletes shard replicas, changes a shard's membership and
+ * transfers its leadership. {@link LocalShards} serves them.
+ */
 public final class ReplicaProtocol {
 
     /** Creates an empty replica on the receiving node. */

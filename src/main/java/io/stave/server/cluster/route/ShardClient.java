@@ -18,8 +18,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests about one group to peers. A request starts with {@link #HEADER_TAG}, the group number (4 bytes) and
- * the request type (1), except that a {@link #WRITE} to {@link GroupContext#HOME} has no header.
+ * Sends reads and writes for one Raft group to the peers that have its replicas. A request starts with
+ * {@link #HEADER_TAG}, the group number (4 bytes) and the request type (1), except that a {@link #WRITE} to
+ * {@link GroupContext#HOME} has no header.
  */
 public final class ShardClient {
 

@@ -19,8 +19,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shards and their slots, stored in the home group under {@link #KEY}. It is only a routing hint: each shard knows
- * its own slots and rejects requests for others.
+ * The routing table: which shard owns which hash slots. It is stored under {@link #KEY} in the home group, the Raft
+ * group of all nodes. It is only a hint: each shard knows its own slots and rejects requests for others.
  *
  * @param version the record's version; 0 if there is none
  * @param next the next shard number; numbers are never reused

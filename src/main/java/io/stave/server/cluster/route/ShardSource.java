@@ -2,7 +2,7 @@ package io.stave.server.cluster.route;
 
 import org.jspecify.annotations.Nullable;
 
-/** A node's access to the shards, local and remote. */
+/** Looks up the shard map and individual shards, whether or not this node has a replica of them. */
 public interface ShardSource {
 
     /** The cached shard map. */

@@ -20,10 +20,11 @@ import org.jspecify.annotations.Nullable;
  * @param name the replica's name within its group
  * @param members the group's voters, as this replica knows them
  * @param learners the group's learners, as this replica knows them
- * @param lastEntry of its log, applied or not; null while the group has a leader, or if the log is unreadable
- * @param logTime the group's log time; 0 unless this replica is the leader
+ * @param lastEntry the last entry of its log, applied or not; null while the group has a leader, or if the log is
+ *     unreadable
+ * @param logTime the reading of the group's {@code LogClock}; 0 unless this replica is the leader
  * @param applied the index of the last applied entry
- * @param slots how many it had at that index or later; 0 if its release does not report it
+ * @param slots the number of hash slots that it owned at that index or later; 0 if its release does not report it
  * @param bytes the size of its data on disk
  * @param problem what is damaged or keeps it from working; empty if nothing
  * @param stopped whether its data cannot be trusted, so that it has to be replaced

@@ -6,7 +6,7 @@ import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import java.util.concurrent.CompletableFuture;
 
-/** The sending side of {@link ControlPlane}. */
+/** Sends {@link ControlPlane} requests to peers and decodes their responses. */
 public interface ControlClient {
 
     /** Sends a request. Fails with a {@link ServiceException}, which has no cause if the peer itself replied. */

@@ -4,7 +4,7 @@ import com.google.protobuf.Struct;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** The receiving side of {@link ControlPlane}. */
+/** Dispatches incoming {@link ControlPlane} requests to their registered handlers. */
 public interface ControlServer {
 
     /** Registers a handler. It runs on a thread that may wait for the disk, but not for other nodes. */

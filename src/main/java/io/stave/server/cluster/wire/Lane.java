@@ -6,8 +6,9 @@ import com.google.protobuf.BytesValue;
 import com.google.protobuf.Message;
 
 /**
- * The two connections from a node to a peer. TCP delivers in order, so heartbeats need their own connection to avoid
- * queueing behind data. The peer treats both alike, whatever its release.
+ * Selects one of the two connections that a node keeps to each peer: one for small control messages and one for data.
+ * TCP delivers in order, so heartbeats need their own connection to avoid queueing behind data. Only the sender
+ * distinguishes the two.
  */
 enum Lane {
     /** Heartbeats, votes, read indexes and status. */

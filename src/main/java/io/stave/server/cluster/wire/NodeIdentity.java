@@ -16,7 +16,8 @@ import javax.net.ssl.SSLException;
  * @param certificate issued for the node's host name or IP address
  * @param key the certificate's private key
  * @param authority the CA certificate, which must also have signed the peers' certificates
- * @param epoch the recovery epoch, which the certificate carries as its {@link #epochName}
+ * @param epoch the epoch of the last forced recovery from quorum loss, which the certificate carries as its
+ *     {@link #epochName}
  */
 public record NodeIdentity(X509Certificate certificate, PrivateKey key, X509Certificate authority, long epoch) {
 

@@ -3,11 +3,12 @@ package io.stave.server.cluster.wire;
 import com.google.protobuf.Struct;
 
 /**
- * A notice that requests are still being worked on, sent as a response whose number matches no pending request. Earlier
- * releases treat it as a sign of life and otherwise ignore it.
+ * A keep-alive that tells the sender of slow requests that they are making progress, so that they do not time out. It
+ * is sent as a response whose number matches no pending request. Earlier releases treat it as a sign of life and
+ * otherwise ignore it.
  *
- * @param bytes of requests that have arrived in {@code nanos}; 0 if the requests have arrived and are waiting for a
- *     transfer to another node
+ * @param bytes the request bytes received during the last {@code nanos} nanoseconds; 0 if the requests have arrived and
+ *     are waiting for a transfer to another node
  */
 record ProgressNotice(long bytes, long nanos) implements ControlMessage {
 

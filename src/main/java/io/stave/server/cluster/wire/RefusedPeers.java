@@ -8,8 +8,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * The peers with which this node exchanges only {@link ControlPlane} requests, and why. A new connection may mean that
- * the peer has restarted with another release, so all other requests wait until it has been checked.
+ * The peers that this node refuses to exchange Raft messages and data with, because their release is too old for the
+ * cluster, and the reason for each. Only {@link ControlPlane} requests pass. A new connection may mean that the peer
+ * has restarted with another release, so all other requests wait until it has been checked.
  */
 public final class RefusedPeers {
 

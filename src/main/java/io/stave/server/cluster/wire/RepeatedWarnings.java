@@ -6,7 +6,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Limits a warning to one per minute and subject. The next one says how many were suppressed. Thread-safe. */
+/**
+ * Rate-limits log warnings to one per minute for each subject. The next one that is logged says how many were
+ * suppressed. Thread-safe.
+ */
 public final class RepeatedWarnings {
 
     private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);

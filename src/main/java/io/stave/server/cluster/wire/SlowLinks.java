@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.ToLongFunction;
 
-/** Describes a node's links that are slower than a cluster needs. */
+/**
+ * Builds the warning for operators that lists this node's connections with less than the required bandwidth of 10
+ * Mbit/s.
+ */
 final class SlowLinks {
 
     /** The required 10 Mbit/s in bytes per second, less a fifth for protocol overhead and measuring error. */

@@ -2,7 +2,7 @@ package io.stave.server.cluster.wire;
 
 import java.util.concurrent.TimeUnit;
 
-/** The rate of one direction of a connection, measured while a transfer keeps it busy. Thread-safe. */
+/** Measures the bandwidth of one direction of a connection while a transfer keeps it busy. Thread-safe. */
 final class Throughput {
 
     /** A rate is known after this much busy time. */

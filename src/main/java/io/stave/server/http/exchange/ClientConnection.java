@@ -9,7 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The state of one HTTP connection: its memory share and its in-flight requests. Confined to its event loop. */
+/**
+ * The state of one HTTP connection: its share of the server's memory budget and its in-flight requests. Confined to its
+ * event loop.
+ */
 public final class ClientConnection {
 
     /** HTTP/2 error codes for a stream that was not processed, and for one that uses too much memory. */

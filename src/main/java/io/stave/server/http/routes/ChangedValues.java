@@ -9,7 +9,10 @@ import io.stave.server.util.ServerContext;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ObjLongConsumer;
 
-/** Reads changes together with their values: up to 1 MiB per response, or less when memory is scarce. */
+/**
+ * Reads a page of the change feed together with the keys' values, within the memory budget: up to 1 MiB per response,
+ * or less when memory is scarce.
+ */
 final class ChangedValues {
 
     private static final int RESPONSE_BYTES = Value.CHUNK_LENGTH;

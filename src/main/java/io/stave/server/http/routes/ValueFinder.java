@@ -11,9 +11,9 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads values for responses within the memory budget. A value's size is known only after the read, but a client that
- * reads large values tends to continue. So as much as its previous value needed is reserved first, because a discarded
- * read wastes memory and delays other clients.
+ * Reads a value for an HTTP or gRPC response, and reserves the memory for it. If the memory is not available, the value
+ * is dropped and read again later. To make that rare, the size of the client's previous value is reserved in advance,
+ * since a client that reads one large value tends to read more.
  */
 public final class ValueFinder {
 

@@ -10,8 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * A message as the subscribers of one channel or pattern receive it. They all share this object, and the pushes for
- * other patterns share its text, so that neither is copied or counted for each subscriber.
+ * A pub/sub message encoded for the subscribers of one channel or pattern. They all share this object, and pushes for
+ * other matching patterns share its payload, so the message is neither copied nor charged to the memory budget once per
+ * subscriber.
  */
 final class Push {
 

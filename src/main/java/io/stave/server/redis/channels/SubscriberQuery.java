@@ -16,7 +16,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@code PUBSUB} query, which every node answers with the number of its subscribers by name.
+ * A {@code PUBSUB} query that is sent to every node. Each replies with its number of subscribers per channel or
+ * pattern.
  *
  * <pre>
  * query: kind, restricted (1), namespace, has a pattern (1), the pattern if so, then the names until the end

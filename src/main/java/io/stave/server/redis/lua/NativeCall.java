@@ -4,8 +4,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call of a library function that is in progress. It makes what the function holds on the Java stack visible to
- * memory measurement, also while its coroutine is suspended.
+ * The stack frame of a running library function, which is implemented in Java. It records the values that the function
+ * holds, so that {@link LuaMemoryMeter} can count them, even while its coroutine is suspended.
  */
 final class NativeCall {
 

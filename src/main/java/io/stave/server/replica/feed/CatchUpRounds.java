@@ -5,9 +5,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets concurrent requests share calls of {@link Watchers.Source#catchUp}, as writes share an fsync in a group commit.
- * A request never joins the round in flight, which may have started before a write that the request must see.
- * Thread-safe.
+ * Batches the read barriers of change feed requests ({@link Watchers.Source#catchUp}), as group commit batches fsyncs.
+ * A request never joins the call in flight, which may have started before a write that the request must see, but shares
+ * the next one. Thread-safe.
  */
 final class CatchUpRounds {
 

@@ -3,7 +3,7 @@ package io.stave.server.replica.feed;
 import java.util.List;
 
 /**
- * A page of changes after a position.
+ * One page of the change feed.
  *
  * @param reached the position up to which the requested keys have no other changes
  * @param more whether more changes are already available

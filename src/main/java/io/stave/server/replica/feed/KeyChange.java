@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * One change to a key.
  *
- * @param place orders the changes within a slot, and is what a {@link FeedPosition} stores
+ * @param place the change's position in the feed, which orders the changes within a hash slot and is what a
+ *     {@link FeedPosition} stores
  * @param version the client-visible version, often equal to {@code place}
  * @param deleted whether the key is absent afterwards
  * @param expiry epoch milliseconds, or {@link Value#NEVER}

@@ -27,9 +27,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves requests for changes, including long polls. Recent changes are kept in memory; older cursors are served by the
- * {@link Source}. The source catches up before a request is served, and again when its wait times out, so the last page
- * either has every write acknowledged before the request or reports a lag. Thread-safe.
+ * Serves change feed requests, including long polls, like etcd's watches. Recent changes are kept in memory, and older
+ * ones are read from the {@code Source}. The source catches up with all acknowledged writes before a request is served,
+ * and again when a long poll times out. So the last page either has every write acknowledged before the request, or
+ * reports how far it lags. Thread-safe.
  */
 public final class Watchers {
 

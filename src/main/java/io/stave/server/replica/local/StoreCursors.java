@@ -7,10 +7,12 @@ import io.stave.server.service.ChangedKeys;
 import io.stave.server.service.Slots;
 
 /**
- * Translates between the cursors of a single server's clients and the feed's {@link FeedPosition}s. A cursor is a
- * position, a separator, and the store's resume token for it, so the store refuses one from another history. The bare
- * positions that release 0.3 handed out are still accepted. A client that has kept a cursor can compare it with a later
- * one, also a cluster's.
+ * Converts between the change feed cursors that a standalone server gives to clients and the feed's
+ * {@link FeedPosition}s. A cursor is a position, a separator, and the store's resume token for that position. The token
+ * lets the store reject a cursor from a diverged history, as after a restore. Cursors from release 0.3, which have no
+ * token, are still accepted.
+ *
+ * <p>Also compares the positions of two cursors, including those of a cluster, for {@code stave follow}.
  */
 public final class StoreCursors {
 

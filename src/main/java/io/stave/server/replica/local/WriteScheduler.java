@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
  * Decides which thread writes the next batch of a {@link LocalWriteQueue}, and ensures that only one does at a time.
  *
  * <p>Normally that is a dedicated writer thread. Without fsync, however, a batch takes less time than waking that
- * thread, so the role is lent to the event loop that submitted the first request; the loop writes once it has read its
- * other requests. The disk can stall such a write too, so after a slow batch the loops are spared for a while.
+ * thread, so the event loop that submitted the first request writes the batch itself, once it has read its other
+ * pending requests. The disk can stall such a write too, so after a slow batch only the writer thread is used for a
+ * while.
  *
  * <p>All state is guarded by the monitor of the {@link Queue}.
  */

@@ -15,9 +15,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The results of procedure calls, stored in the same transaction as their writes. A node that loses the leader can then
- * resend the calls, and they are applied only once. Redis client libraries need this, because some react to any script
- * error by repeating the work non-atomically.
+ * Makes script calls idempotent by storing their results in the same transaction as their writes. A node that loses its
+ * connection to the leader can then resend the calls, and they are applied only once. Redis client libraries need this,
+ * because some react to any script error by repeating the work non-atomically.
  *
  * <p>The record holds each result with a 4-byte length prefix. It is empty if the results cannot be replayed.
  */

@@ -26,9 +26,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a node's {@link Procedure} with optimistic concurrency control: on a {@link TransactionDraft} of the latest
- * data, which is then committed through the log. If a key that it read has changed, it is rerun with a lock on that
- * key, and after a few attempts with a lock on all keys, so that it terminates.
+ * Runs calls of a {@link Procedure}, such as a Lua script, with optimistic concurrency control. A call runs in a
+ * {@link TransactionDraft} on the latest data, which is then committed through the log. If a key that it read has
+ * changed, it is rerun with a lock on that key, and after a few attempts with a lock on all keys, so that it eventually
+ * succeeds.
  */
 public final class ProcedureRunner implements AutoCloseable {
 
