@@ -13,6 +13,7 @@ import java.util.Arrays;
  * @param bytes the number of bytes received
  * @since 0.1
  */
+@SuppressWarnings("ArrayRecordComponent") // equals and hashCode compare the contents
 public record PendingUpload(long id, byte[] key, Instant begun, int chunks, long bytes) {
 
     @Override

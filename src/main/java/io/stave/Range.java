@@ -80,6 +80,7 @@ public interface Range {
      * @param <T> the element type: key or entry
      * @since 0.2
      */
+    @SuppressWarnings("IterableAndIterator") // released API: a cursor works in a for-each loop, once
     interface Cursor<T> extends Iterator<T>, AutoCloseable, Iterable<T> {
 
         /** {@return whether there is another key or entry} */

@@ -180,6 +180,7 @@ public interface Snapshot extends AutoCloseable {
      * @param <T> the element type: key or entry
      * @since 0.1
      */
+    @SuppressWarnings("IterableAndIterator") // released API: a cursor works in a for-each loop, once
     interface Cursor<T> extends Iterator<T>, AutoCloseable, Iterable<T> {
 
         /** {@return whether there is another key or entry} May read for a long time if few keys match. */

@@ -34,6 +34,7 @@ public final class CompletionCommand implements Callable<Integer> {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help.")
+    @SuppressWarnings("UnusedVariable") // declares the option to picocli
     private boolean help;
 
     public CompletionCommand(Terminal terminal) {

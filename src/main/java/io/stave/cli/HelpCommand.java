@@ -29,6 +29,7 @@ public final class HelpCommand implements Callable<Integer> {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help.")
+    @SuppressWarnings("UnusedVariable") // declares the option to picocli
     private boolean help;
 
     @Override

@@ -73,19 +73,18 @@ public final class StaveAutoConfiguration {
     }
 
     private static Durability parseDurability(String text) {
-        switch (text.toLowerCase(Locale.ROOT)) {
-            case "sync":
-                return Durability.SYNC;
-            case "os":
-                return Durability.OS;
-            default:
+        return switch (text.toLowerCase(Locale.ROOT)) {
+            case "sync" -> Durability.SYNC;
+            case "os" -> Durability.OS;
+            default -> {
                 try {
-                    return Durability.interval(DurationStyle.detectAndParse(text));
+                    yield Durability.interval(DurationStyle.detectAndParse(text));
                 } catch (IllegalArgumentException e) {
                     throw new IllegalArgumentException(
                             "stave.durability must be sync, os, or an interval from 1ms to 1h: " + text, e);
                 }
-        }
+            }
+        };
     }
 
     /** Applies if Actuator is on the class path. */

@@ -17,6 +17,7 @@ public abstract class CommandGroup implements Runnable {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help.")
+    @SuppressWarnings("UnusedVariable") // declares the option to picocli
     private boolean help;
 
     @Override

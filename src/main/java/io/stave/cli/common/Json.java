@@ -128,7 +128,7 @@ public final class Json {
         try {
             return component.getAccessor().invoke(record);
         } catch (IllegalAccessException | InvocationTargetException e) {
-            throw new AssertionError(component + " of a public record", e);
+            throw new LinkageError("cannot read record component " + component, e);
         }
     }
 }

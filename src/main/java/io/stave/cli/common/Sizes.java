@@ -27,7 +27,7 @@ public final class Sizes {
         String unit = form.group(3) == null ? " " : form.group(3);
         String fraction = form.group(2) == null ? "" : form.group(2);
         BigDecimal bytes =
-                new BigDecimal(form.group(1) + fraction).multiply(BigDecimal.valueOf(1L << 10 * UNITS.indexOf(unit)));
+                new BigDecimal(form.group(1) + fraction).multiply(BigDecimal.valueOf(1L << (10 * UNITS.indexOf(unit))));
         if (bytes.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
             throw new IllegalArgumentException("size must be less than 8E: " + text);
         }

@@ -49,6 +49,7 @@ public abstract class StoreCommand implements Callable<Integer> {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help.")
+    @SuppressWarnings("UnusedVariable") // declares the option to picocli
     private boolean help;
 
     protected StoreCommand(Terminal terminal) {

@@ -62,7 +62,8 @@ final class CsvEntries {
     }
 
     private boolean isHeader(String line) {
-        for (char candidate : SEPARATORS.toCharArray()) {
+        for (int i = 0; i < SEPARATORS.length(); i++) {
+            char candidate = SEPARATORS.charAt(i);
             String[] names = line.strip().split(Pattern.quote(String.valueOf(candidate)), -1);
             List<Field> fields = Arrays.stream(names)
                     .map(name -> entry.field(name.strip().replaceAll("^\"|\"$", "")))

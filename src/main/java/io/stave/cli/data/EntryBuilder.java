@@ -48,6 +48,7 @@ final class EntryBuilder {
      * @param value null if it was too large to buffer and has already been streamed to the store
      * @param expires null if the entry does not expire
      */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Entry(
             byte[] key, byte @Nullable [] value, @Nullable Instant expires) {}
 

@@ -140,6 +140,7 @@ public record Terminal(
         }
     }
 
+    @SuppressWarnings("SystemConsoleNull") // null is possible, and isTerminal covers JDK 22 and later
     private static boolean consoleIsTerminal() {
         Console console = System.console();
         if (console == null) {

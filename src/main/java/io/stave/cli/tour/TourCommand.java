@@ -65,6 +65,7 @@ public final class TourCommand implements Callable<Integer> {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help.")
+    @SuppressWarnings("UnusedVariable") // declares the option to picocli
     private boolean help;
 
     public TourCommand(Terminal terminal) {

@@ -102,6 +102,7 @@ public final class AdmissionTransport implements Transport, io.vertx.core.spi.tr
     }
 
     @Override
+    @SuppressWarnings("deprecation") // Vert.x's interface requires this type
     public DatagramChannel datagramChannel(InternetProtocolFamily family) {
         return DELEGATE.datagramChannel(family);
     }

@@ -146,8 +146,8 @@ public final class ConnectionLimiter {
 
     private boolean isAllowed(Channel channel) {
         return allowed.isEmpty()
-                || channel.remoteAddress() instanceof InetSocketAddress remote
-                        && allowed.stream().anyMatch(rule -> rule.matches(remote));
+                || (channel.remoteAddress() instanceof InetSocketAddress remote
+                        && allowed.stream().anyMatch(rule -> rule.matches(remote)));
     }
 
     /** {@return whether a connection is admitted} Called by the acceptor threads. */
@@ -211,7 +211,7 @@ public final class ConnectionLimiter {
         }
         if (taken >= limit && found != null) {
             all.remove(found);
-            found.channel.close(); // gracefully, if that can be done without waiting
+            var unused = found.channel.close(); // gracefully, if that can be done without waiting
             found.closeNow();
         }
         return taken < limit || found != null;

@@ -78,6 +78,7 @@ public final class MemoryGuard implements Runnable {
     private final CountDownLatch closed = new CountDownLatch(1);
 
     /** A field, so that the allocation is not optimized away. */
+    @SuppressWarnings("UnusedVariable") // only the allocation matters
     private volatile byte @Nullable [] probe;
 
     /**

@@ -62,7 +62,7 @@ final class OpenConnection extends ChannelDuplexHandler {
         isIdle = true;
         lastActivity = System.nanoTime();
         waitForClient();
-        context.write(message, promise);
+        var unused = context.write(message, promise);
     }
 
     /** {@return the connection's age in nanoseconds} */

@@ -21,7 +21,6 @@ import software.amazon.awssdk.auth.credentials.WebIdentityTokenFileCredentialsPr
 import software.amazon.awssdk.awscore.endpoint.AwsClientEndpointProvider;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.profiles.ProfileFile;
-import software.amazon.awssdk.profiles.ProfileFile.Type;
 import software.amazon.awssdk.profiles.ProfileFileLocation;
 import software.amazon.awssdk.profiles.ProfileFileSystemSetting;
 import software.amazon.awssdk.regions.Region;
@@ -68,8 +67,8 @@ final class AwsSettings {
      */
     ProfileFile files() {
         ProfileFile.Aggregator files = ProfileFile.aggregator();
-        credentials.ifPresent(file -> files.addFile(read(file, Type.CREDENTIALS)));
-        configuration.ifPresent(file -> files.addFile(read(file, Type.CONFIGURATION)));
+        credentials.ifPresent(file -> files.addFile(read(file, ProfileFile.Type.CREDENTIALS)));
+        configuration.ifPresent(file -> files.addFile(read(file, ProfileFile.Type.CONFIGURATION)));
         return files.build();
     }
 
@@ -93,7 +92,7 @@ final class AwsSettings {
         }
     }
 
-    private static ProfileFile read(Path file, Type type) {
+    private static ProfileFile read(Path file, ProfileFile.Type type) {
         try {
             return ProfileFile.builder().content(TextFile.read(file)).type(type).build();
         } catch (IllegalArgumentException | IOException e) {

@@ -95,7 +95,7 @@ public record Backup(
 
     /** Extracts the server id from a backup id. */
     static String server(String id) {
-        return id.split("-")[1];
+        return id.split("-", -1)[1];
     }
 
     /** Computes this backup's id from its serialized manifest. */

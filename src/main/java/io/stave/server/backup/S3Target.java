@@ -208,9 +208,9 @@ final class S3Target implements BackupTarget {
     /** Whether the request timed out, or its retry found that the upload no longer exists. */
     private static boolean mayStillComplete(BackupException e) {
         return e.reason() == Reason.UNREACHABLE
-                || e.getCause() instanceof S3Exception refusal
+                || (e.getCause() instanceof S3Exception refusal
                         && refusal.awsErrorDetails() != null
-                        && "NoSuchUpload".equals(refusal.awsErrorDetails().errorCode());
+                        && "NoSuchUpload".equals(refusal.awsErrorDetails().errorCode()));
     }
 
     private void put(String name, ContentStreamProvider content, long length) {

@@ -72,6 +72,7 @@ final class TargetWatchdog {
         return new Watched(target);
     }
 
+    @SuppressWarnings("try") // a Request is tracked until it is closed, and not used otherwise
     private final class Watched implements BackupTarget {
         private final BackupTarget target;
 

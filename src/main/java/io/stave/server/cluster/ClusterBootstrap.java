@@ -71,6 +71,7 @@ public final class ClusterBootstrap {
      * @return an invitation for a new node
      * @throws IllegalStateException if the directory already belongs to a cluster
      */
+    @SuppressWarnings("try") // the log store only has to be closed
     public static String create(Path data, String address) throws IOException, InterruptedException {
         PeerId self = newMember(address);
         Path next = stage(data);

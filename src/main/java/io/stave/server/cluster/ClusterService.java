@@ -60,7 +60,6 @@ import io.stave.server.service.ShardInfo;
 import io.stave.server.service.Slots;
 import io.stave.server.service.Value;
 import java.io.IOException;
-import java.lang.System.Logger;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -86,8 +85,6 @@ public final class ClusterService implements KeyValueService {
 
     /** The maximum placement weight of a node. */
     public static final int MAX_WEIGHT = Placement.MAX_WEIGHT;
-
-    private static final Logger LOG = System.getLogger("io.stave");
 
     private static final int WORKERS = 4;
     private static final long COLLECT_SECONDS = 600;
@@ -270,7 +267,7 @@ public final class ClusterService implements KeyValueService {
     @Override
     public CompletableFuture<Outcome> execute(ServiceTransaction transaction, Consistency consistency) {
         // The common case: hand-offs are not involved.
-        boolean isPlain = transaction.onlyReads() || consistency != Consistency.ONE && handOffs.isIdle();
+        boolean isPlain = transaction.onlyReads() || (consistency != Consistency.ONE && handOffs.isIdle());
         return isPlain ? router.execute(transaction, consistency) : handOffs.execute(transaction, consistency);
     }
 

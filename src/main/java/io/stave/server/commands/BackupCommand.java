@@ -61,6 +61,7 @@ public final class BackupCommand {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help.")
+    @SuppressWarnings("UnusedVariable") // declares the option to picocli
     private boolean help;
 
     /** The base class of the subcommands, which all operate on a target. */
@@ -75,6 +76,7 @@ public final class BackupCommand {
                 names = {"-h", "--help"},
                 usageHelp = true,
                 description = "Show this help.")
+        @SuppressWarnings("UnusedVariable") // declares the option to picocli
         private boolean help;
 
         TargetCommand(Terminal terminal) {

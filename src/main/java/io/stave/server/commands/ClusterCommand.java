@@ -52,6 +52,7 @@ public final class ClusterCommand {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help.")
+    @SuppressWarnings("UnusedVariable") // declares the option to picocli
     private boolean help;
 
     private static final int MAX_SHARDS = 256;
@@ -236,7 +237,7 @@ public final class ClusterCommand {
 
         private boolean isDone(MemberState member) {
             boolean isThere = member.region().equals(region) || member.region().isEmpty();
-            return !member.answers() && isThere || member.votes() == isThere && (isThere || !member.leads());
+            return (!member.answers() && isThere) || (member.votes() == isThere && (isThere || !member.leads()));
         }
     }
 

@@ -79,7 +79,7 @@ public final class ClusterStatusCommand extends NodeCommand {
         showHandOffs(members);
         List<MemberState> voters = members.stream().filter(MemberState::votes).toList();
         long up = voters.stream().filter(MemberState::answers).count();
-        long needed = voters.size() / 2 + 1;
+        long needed = voters.size() / 2 + 1L;
         int spare = ShardInfo.spare(members, shards);
         print(
                 "",

@@ -49,6 +49,7 @@ public final class ClusterTourCommand implements Callable<Integer> {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help.")
+    @SuppressWarnings("UnusedVariable") // declares the option to picocli
     private boolean help;
 
     public ClusterTourCommand(Terminal terminal) {

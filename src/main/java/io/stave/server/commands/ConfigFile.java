@@ -162,7 +162,7 @@ final class ConfigFile {
             } else if (isSpace(next)) {
                 value.append(next);
                 continue;
-            } else if (closed && ",=".indexOf(next) < 0 || "\"“”„«»".indexOf(next) >= 0) {
+            } else if ((closed && ",=".indexOf(next) < 0) || "\"“”„«»".indexOf(next) >= 0) {
                 throw syntaxError("quotes must enclose the whole value, as in \"my data\"");
             } else {
                 closed = false;
@@ -191,7 +191,7 @@ final class ConfigFile {
     private static boolean isComment(String written, int at, boolean closed) {
         char sign = written.charAt(at);
         boolean alone = at == 0 || closed || isSpace(written.charAt(at - 1));
-        return (sign == '#' || sign == '!') && alone || sign == ';' && (alone || at == written.length() - 1);
+        return ((sign == '#' || sign == '!') && alone) || (sign == ';' && (alone || at == written.length() - 1));
     }
 
     /** Appends the escape after a backslash and returns the index of its last character. */

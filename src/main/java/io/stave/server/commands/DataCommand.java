@@ -21,6 +21,7 @@ abstract class DataCommand implements Callable<Integer> {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help.")
+    @SuppressWarnings("UnusedVariable") // declares the option to picocli
     private boolean help;
 
     DataCommand(Terminal terminal) {

@@ -215,12 +215,14 @@ public final class ServeCommand implements Callable<Integer> {
     private @Nullable String backupKeep;
 
     @Option(names = "--config", paramLabel = "FILE", description = "Configuration file with one option per line.")
+    @SuppressWarnings("UnusedVariable") // declares the option to picocli
     private @Nullable Path config;
 
     @Option(
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help.")
+    @SuppressWarnings("UnusedVariable") // declares the option to picocli
     private boolean help;
 
     public ServeCommand(Terminal terminal) {

@@ -40,6 +40,7 @@ public final class TokenCommand {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help.")
+    @SuppressWarnings("UnusedVariable") // declares the option to picocli
     private boolean help;
 
     /** Parses a permission level. */

@@ -104,6 +104,7 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
         long unused = vertx.setPeriodic(SECOND, timer -> checkClients());
     }
 
+    @SuppressWarnings("JavaUtilDate") // Netty's formatter takes a Date
     private static CharSequence now() {
         return HttpHeaders.createOptimized(DateFormatter.format(new Date()));
     }
@@ -194,7 +195,7 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
         if (path.startsWith(RAW_PATH)
                 && (path.length() == RAW_PATH.length() || path.charAt(RAW_PATH.length()) == '/')) {
             key(exchange, path.substring(Math.min(path.length(), RAW_PATH.length() + 1)), true);
-        } else if (path.startsWith(KEYS_PATH + "/") || path.equals(KEYS_PATH) && target.has("key64")) {
+        } else if (path.startsWith(KEYS_PATH + "/") || (path.equals(KEYS_PATH) && target.has("key64"))) {
             key(exchange, path.substring(Math.min(path.length(), KEYS_PATH.length() + 1)), false);
         } else {
             switch (path) {

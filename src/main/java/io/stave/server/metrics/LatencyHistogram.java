@@ -72,7 +72,7 @@ public final class LatencyHistogram {
         for (int i = 0; i < buckets.length; i++) {
             count += buckets[i].sum();
             boolean last = i == LIMITS.length;
-            if (last || i > 0 && i % STEPS.length == 0) {
+            if (last || (i > 0 && i % STEPS.length == 0)) {
                 decades.bucket(last ? Double.POSITIVE_INFINITY : LIMITS[i] / SECOND, count);
                 count = 0;
             }

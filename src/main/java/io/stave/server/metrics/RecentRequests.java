@@ -36,6 +36,7 @@ public final class RecentRequests {
     }
 
     /** The latency histogram and failure count of one command. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Group(long[] counts, long failed) {
 
         Group plus(Group other) {

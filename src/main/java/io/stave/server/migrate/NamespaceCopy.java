@@ -73,6 +73,7 @@ final class NamespaceCopy {
      * @param page the listing cursor; null once the listing has ended
      * @param last the last listed key that was copied, or null
      */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     private record CopyPosition(
             long complete, String changes, @Nullable String page, byte @Nullable [] last) {
 

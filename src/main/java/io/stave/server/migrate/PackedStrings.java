@@ -129,7 +129,7 @@ final class PackedStrings {
     private void number(int bytes) {
         long number = 0;
         for (int i = 0; i < bytes; i++) {
-            number |= (long) next() << i * Byte.SIZE;
+            number |= (long) next() << (i * Byte.SIZE);
         }
         int unused = Long.SIZE - bytes * Byte.SIZE;
         add(number << unused >> unused);

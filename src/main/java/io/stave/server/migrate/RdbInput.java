@@ -127,7 +127,7 @@ final class RdbInput {
     long littleEndian(int bytes) throws IOException {
         long number = 0;
         for (int i = 0; i < bytes; i++) {
-            number |= (long) read() << i * Byte.SIZE;
+            number |= (long) read() << (i * Byte.SIZE);
         }
         return number;
     }

@@ -80,6 +80,7 @@ public final class RedisImportCommand implements Callable<Integer> {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help.")
+    @SuppressWarnings("UnusedVariable") // declares the option to picocli
     private boolean help;
 
     public RedisImportCommand(Terminal terminal) {
@@ -105,7 +106,7 @@ public final class RedisImportCommand implements Callable<Integer> {
             }
         }
         return sources.stream().anyMatch(RedisImportCommand::isRedis)
-                || sources.size() == 1 && (sources.get(0).equals(STDIN) || RedisFile.matches(sources.get(0)));
+                || (sources.size() == 1 && (sources.get(0).equals(STDIN) || RedisFile.matches(sources.get(0))));
     }
 
     /** Whether the source is a URL, valid or not. Treating it as a file name would leak its password into messages. */
@@ -126,10 +127,9 @@ public final class RedisImportCommand implements Callable<Integer> {
         String token = address.password() == null ? secret(System.getenv("STAVE_TOKEN")) : address.password();
         ServerClient server = new ServerClient(address, token, tls);
         server.check();
-        try (BatchSink transfer = new BatchSink(server);
-                ProgressReporter progress = new ProgressReporter(terminal)) {
-            progress.step("importing " + (isRedis(source) ? "from Redis" : source));
-            try {
+        try (BatchSink transfer = new BatchSink(server)) {
+            try (ProgressReporter progress = new ProgressReporter(terminal)) {
+                progress.step("importing " + (isRedis(source) ? "from Redis" : source));
                 if (isRedis(source)) {
                     readRedis(transfer, progress, tls, server);
                 } else {
@@ -137,10 +137,8 @@ public final class RedisImportCommand implements Callable<Integer> {
                 }
                 transfer.finish();
             } catch (IOException | CommandException e) {
-                progress.close();
                 throw failure(transfer, e);
             }
-            progress.close();
             transfer.remarks().forEach(this::note);
             if (transfer.isComplete() && missing.isEmpty()) {
                 terminal.out().println(transfer.summary());

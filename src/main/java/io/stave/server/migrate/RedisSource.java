@@ -52,6 +52,7 @@ final class RedisSource {
     private static final int MAX_HASH_BATCH = 500;
 
     /** A hash whose first page of fields has been read. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     private record PartialHash(
             byte[] key,
             long expiry,
@@ -59,6 +60,7 @@ final class RedisSource {
             @Nullable String cursor) {}
 
     /** One page of keys and the cursor of the next. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Page(byte[] cursor, List<byte[]> keys) {
         boolean isLast() {
             return cursor.length == 1 && cursor[0] == '0';
@@ -256,7 +258,7 @@ final class RedisSource {
             redis.send(bytes("HSCAN"), hash.key, bytes(cursor), bytes("COUNT"), COUNT);
             cursor = redis.fields(fields);
         }
-        if (cursor == null || fields.isEmpty() && !fields.isTooLong()) {
+        if (cursor == null || (fields.isEmpty() && !fields.isTooLong())) {
             return; // It has since been deleted or has expired.
         }
         if (fieldsMayExpire && !fields.isTooLong()) {

@@ -167,7 +167,7 @@ final class ServerClient {
                     if (status == 200) {
                         return answer;
                     }
-                    if (last || status != 409 && status != 429 && status != 503) {
+                    if (last || (status != 409 && status != 429 && status != 503)) {
                         throw errorFor(status, answer);
                     }
                 }

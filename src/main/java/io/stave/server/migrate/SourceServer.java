@@ -7,7 +7,6 @@ import io.stave.server.http.routes.Representation;
 import io.stave.server.service.Hash;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.Value;
-import io.stave.server.service.Value.Type;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -42,12 +41,13 @@ final class SourceServer {
      * @param bytes the value in its type's encoding; null if not included
      * @param length the length of a value too large to include; otherwise -1
      */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Entry(
             byte[] key,
             long version,
             long valueVersion,
             boolean deleted,
-            Type type,
+            Value.Type type,
             byte @Nullable [] bytes,
             long length,
             @Nullable String contentType,
@@ -296,7 +296,7 @@ final class SourceServer {
                 version,
                 valueVersion == 0 ? version : valueVersion,
                 deleted,
-                fields == null ? Type.STRING : Type.HASH,
+                fields == null ? Value.Type.STRING : Value.Type.HASH,
                 fields == null ? bytes : Hash.of(fields).bytes(),
                 length,
                 Representation.encode(contentType, contentEncoding),

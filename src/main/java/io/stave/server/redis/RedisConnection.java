@@ -189,7 +189,7 @@ public final class RedisConnection extends ChannelInboundHandlerAdapter implemen
         try {
             boolean more = true;
             // Sending may free capacity for more commands, and no other event would signal that.
-            while (replies.isReady() || more && canExecute()) {
+            while (replies.isReady() || (more && canExecute())) {
                 replies.write(out);
                 while (more && canExecute()) {
                     more = executeNext();

@@ -197,7 +197,7 @@ public class RedisSession {
             if (!isCounted) {
                 shared.quotas().admit(namespace);
             }
-        } else if (count > MAX_KEYLESS_ARGUMENTS && verb.keys == KeySpec.NONE) {
+        } else if (count > MAX_KEYLESS_ARGUMENTS && verb.keys.equals(KeySpec.NONE)) {
             throw new ReplyException("ERR more than " + MAX_KEYLESS_ARGUMENTS + " arguments; split the command");
         }
     }

@@ -29,7 +29,7 @@ public final class ResultSizes {
     /** Returns whether a result of this size must be encoded on a worker thread. */
     static boolean isLarge(@Nullable Object answer, long bytes) {
         return bytes > LARGE_REPLY_BYTES
-                || answer instanceof Outcome outcome && outcome.results().size() > LARGE_REPLY_RESULTS;
+                || (answer instanceof Outcome outcome && outcome.results().size() > LARGE_REPLY_RESULTS);
     }
 
     /** {@return the approximate size of a result, ignoring small fixed costs} */

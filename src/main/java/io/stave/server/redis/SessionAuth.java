@@ -58,7 +58,7 @@ public final class SessionAuth {
         }
         // Some clients send an empty user name for a URL like redis://:TOKEN@host.
         if (found == null
-                || isRequired() && !List.of("", "default", found.name()).contains(user)) {
+                || (isRequired() && !List.of("", "default", found.name()).contains(user))) {
             throw new ReplyException("WRONGPASS invalid username-password pair or user is disabled.");
         }
         secret = isRequired() ? token : null;

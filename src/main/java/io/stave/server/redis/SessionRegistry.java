@@ -27,6 +27,7 @@ public final class SessionRegistry implements Shareable {
      *
      * @param before the cursor that led here, or 0
      */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     public record ScanPosition(Namespace namespace, byte[] after, long before) {}
 
     public final RedisTraffic traffic = new RedisTraffic();
@@ -39,7 +40,7 @@ public final class SessionRegistry implements Shareable {
 
     // Guarded by cursors. Ids start at a random value, so cursors from before a restart are not mistaken for new ones.
     private final Map<Long, ScanPosition> cursors = new LinkedHashMap<>(16, 0.75f, true);
-    private long nextCursor = new SecureRandom().nextLong() >>> Long.SIZE - CURSOR_BITS | 1;
+    private long nextCursor = new SecureRandom().nextLong() >>> (Long.SIZE - CURSOR_BITS) | 1;
     private long cursorBytes;
 
     private SessionRegistry() {}
@@ -96,7 +97,7 @@ public final class SessionRegistry implements Shareable {
             ScanPosition over = last == null ? null : cursors.remove(last.before());
             cursorBytes -= over == null ? 0 : over.after().length;
             var oldest = cursors.entrySet().iterator();
-            while (cursors.size() > MAX_CURSORS || cursorBytes > MAX_CURSOR_BYTES && cursors.size() > 1) {
+            while (cursors.size() > MAX_CURSORS || (cursorBytes > MAX_CURSOR_BYTES && cursors.size() > 1)) {
                 cursorBytes -= oldest.next().getValue().after().length;
                 oldest.remove();
             }

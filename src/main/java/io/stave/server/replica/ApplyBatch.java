@@ -364,7 +364,7 @@ abstract class ApplyBatch extends KeyState {
             return 0;
         }
         String type = value.contentType();
-        return ValueCodec.OVERHEAD + (type == null ? 0 : type.length()) + value.inlineLength();
+        return (long) ValueCodec.OVERHEAD + (type == null ? 0 : type.length()) + value.inlineLength();
     }
 
     private Write add(Write write) {

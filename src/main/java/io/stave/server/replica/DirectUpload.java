@@ -69,7 +69,7 @@ final class DirectUpload extends ChunkedUpload {
     private void arrive(byte @Nullable [] before, byte[] piece) {
         if (usage.isLimited()) {
             replaced = before == null ? replaced : ApplyBatch.read(store, key);
-            long bytes = (before == null ? 0 : before.length) + piece.length;
+            long bytes = (long) (before == null ? 0 : before.length) + piece.length;
             usage.arrive(key, replaced, bytes);
             counted.addAndGet(bytes);
         }
@@ -100,13 +100,15 @@ final class DirectUpload extends ChunkedUpload {
     void end(int chunks, boolean named) {
         longValues.use(id, -1);
         if (usage.isLimited()) {
-            var unused = writing.whenComplete((done, failure) -> longValues.work(() -> {
-                if (counted.get() > 0 && !named) {
-                    ChunkedValues.delete(store, id, chunks);
-                }
-                stopCounting();
-                return null;
-            }));
+            var unused = writing.whenComplete((done, failure) -> {
+                var unusedCleanup = longValues.work(() -> {
+                    if (counted.get() > 0 && !named) {
+                        ChunkedValues.delete(store, id, chunks);
+                    }
+                    stopCounting();
+                    return null;
+                });
+            });
         }
     }
 }

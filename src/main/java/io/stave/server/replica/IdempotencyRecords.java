@@ -41,6 +41,7 @@ final class IdempotencyRecords {
 
     private IdempotencyRecords() {}
 
+    @SuppressWarnings("EnumOrdinal") // the ordinal is the encoding
     static Outcome once(Idempotency request, ApplyBatch round, Supplier<Outcome> first) {
         NamespacedKey key = NamespacedKey.internal(
                 NamespacedKey.IDEMPOTENCY, request.namespace().prefix(), request.key());

@@ -142,7 +142,7 @@ public final class KeyEventSource implements AutoCloseable {
             boolean hasMore = expiries.scan(replica.store(), memory);
             long now = one.expiredUntil(expiries.next());
             // Not during a batch, which may extend one of the expiries.
-            return expiries.next() <= now && replica.write(() -> expiries.notifyExpired(now)) || hasMore;
+            return (expiries.next() <= now && replica.write(() -> expiries.notifyExpired(now))) || hasMore;
         } catch (RuntimeException | OutOfMemoryError e) {
             LOG.log(Level.DEBUG, "cannot track expiries now: the store may be reopening", e);
             return false;

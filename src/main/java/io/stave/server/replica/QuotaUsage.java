@@ -107,7 +107,7 @@ final class QuotaUsage {
 
     /** Whether a command may change the usage of a namespace with a quota. */
     boolean concerns(Command command) {
-        return of(command.key()) != null || command instanceof Command.Copy copy && of(copy.to()) != null;
+        return of(command.key()) != null || (command instanceof Command.Copy copy && of(copy.to()) != null);
     }
 
     /**

@@ -77,6 +77,7 @@ public final class ReplicaChanges {
      * @param limit the maximum number of changes, exceeded only to finish the last version
      * @param waitMillis how long to wait if there are none
      */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     public record Wanted(Slots slots, byte[] prefix, long after, int limit, long waitMillis) {}
 
     /**
@@ -139,7 +140,7 @@ public final class ReplicaChanges {
             for (Change next = changes.next(Duration.ZERO); next != null; next = changes.next(Duration.ZERO)) {
                 Instant expiry = next.expiry();
                 NamespacedKey key = NamespacedKey.ofStored(next.key());
-                if (!key.isInternal() && (expiry != null || next.deleted() && !store.contains(next.key()))) {
+                if (!key.isInternal() && (expiry != null || (next.deleted() && !store.contains(next.key())))) {
                     Value written = expiry == null ? null : Value.of(new byte[0], null, now, expiry.toEpochMilli(), 0);
                     put(
                             store,

@@ -76,7 +76,7 @@ final class StoredChanges {
             put = put == null ? nextPut() : put;
             note = note == null ? nextNote() : note;
             // Order by store sequence, because all writes of a transaction share one log version.
-            boolean isPut = note == null || put != null && put.sequence < note.sequence;
+            boolean isPut = note == null || (put != null && put.sequence < note.sequence);
             Found found = isPut ? put : note;
             if (found == null || found.change.place() > applied) {
                 reached = Math.max(reached, applied);

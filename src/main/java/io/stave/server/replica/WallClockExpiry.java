@@ -99,6 +99,7 @@ public record WallClockExpiry(NamespacedKey key, long timeOfDay, long ofLog) {
      *
      * @param last the record after which to continue, or null at the end
      */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     public record Corrections(List<ServiceTransaction> changes, byte @Nullable [] last) {}
 
     /** {@return the start position of a scan} */

@@ -156,7 +156,7 @@ public final class Server implements AutoCloseable {
                     settings.bytes(),
                     Server::eventLoop);
         }
-        if (settings.durability() != Durability.SYNC) {
+        if (!settings.durability().equals(Durability.SYNC)) {
             throw new StartException("a cluster node always syncs before it acknowledges: omit --durability", null);
         }
         if (!NodeDirectory.isNode(data) && Files.exists(store)) {

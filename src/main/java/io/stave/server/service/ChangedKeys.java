@@ -27,6 +27,7 @@ public record ChangedKeys(List<ChangedKey> changes, String cursor, boolean more,
      *     {@linkplain Value#withoutBytes without its bytes}. In a cluster it may be newer, as its version shows, or
      *     missing. Another change then follows, and until it does a batch may be incomplete
      */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     public record ChangedKey(
             byte[] key,
             long version,
@@ -43,6 +44,7 @@ public record ChangedKeys(List<ChangedKey> changes, String cursor, boolean more,
      * @param waitMillis how long to wait if there are none
      * @param valueBytes the maximum total size of included values; 0 for none
      */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     public record Query(
             Namespace namespace, byte[] prefix, @Nullable String after, int limit, long waitMillis, int valueBytes) {
 

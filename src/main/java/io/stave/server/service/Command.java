@@ -4,7 +4,6 @@ import io.stave.server.service.KeyState.Write;
 import io.stave.server.service.Result.Status;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Value.Chunks;
-import io.stave.server.service.Value.Type;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -111,6 +110,7 @@ public sealed interface Command
      * @param previous whether the result includes the previous value, even if the condition fails
      * @param type the value's type, whose encoding the bytes must use
      */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Put(
             NamespacedKey key,
             byte[] value,
@@ -119,7 +119,7 @@ public sealed interface Command
             long expiry,
             Condition condition,
             boolean previous,
-            Type type)
+            Value.Type type)
             implements Command {
 
         /** Sets a string unconditionally. */
@@ -129,7 +129,7 @@ public sealed interface Command
 
         /** Sets a hash unconditionally. */
         public Put(NamespacedKey key, Hash hash, long expiry) {
-            this(key, hash.bytes(), null, null, expiry, Condition.NONE, false, Type.HASH);
+            this(key, hash.bytes(), null, null, expiry, Condition.NONE, false, Value.Type.HASH);
         }
 
         /** Sets a string. */
@@ -141,7 +141,7 @@ public sealed interface Command
                 long expiry,
                 Condition condition,
                 boolean previous) {
-            this(key, value, chunks, contentType, expiry, condition, previous, Type.STRING);
+            this(key, value, chunks, contentType, expiry, condition, previous, Value.Type.STRING);
         }
 
         /** Sets a value of at most {@link Value#CHUNK_LENGTH} bytes. */
@@ -195,7 +195,7 @@ public sealed interface Command
 
         @Override
         public Put forStringOnlyNodes() {
-            if (type != Type.STRING) {
+            if (type != Value.Type.STRING) {
                 throw HashCommand.unsupported();
             }
             return new Put(key, value, chunks, contentType, expiry, condition.forStringOnlyNodes(), previous);
@@ -208,7 +208,7 @@ public sealed interface Command
 
         @Override
         public long bytes() {
-            return key.stored().length + value.length;
+            return (long) key.stored().length + value.length;
         }
     }
 
@@ -306,7 +306,10 @@ public sealed interface Command
      */
     record SetExpiry(NamespacedKey key, long expiry, When when) implements Command {
 
-        /** The condition for changing the expiry. A key without an expiry counts as living forever. */
+        /**
+         * The condition for changing the expiry. A key without an expiry counts as living forever. Ordinals are stored
+         * in the log, so add new constants at the end.
+         */
         public enum When {
             ALWAYS,
             HAS_NONE,
@@ -325,7 +328,7 @@ public sealed interface Command
             if (found == null) {
                 return Result.of(Status.ABSENT);
             }
-            if (!applies(found) || expiry == Value.NEVER && found.expiry() == Value.NEVER) {
+            if (!applies(found) || (expiry == Value.NEVER && found.expiry() == Value.NEVER)) {
                 return Result.of(Status.NOT_DONE, found);
             }
             Write write = expiry != Value.NEVER && expiry <= state.now()
@@ -358,7 +361,7 @@ public sealed interface Command
                 case IS_LATER -> current != Value.NEVER && expiry > current;
                 case IS_EARLIER -> current == Value.NEVER || expiry < current;
                 case HAS_LATER -> current != Value.NEVER && expiry < current;
-                case IS_STRING -> found.type() == Type.STRING;
+                case IS_STRING -> found.type() == Value.Type.STRING;
             };
         }
     }
@@ -398,7 +401,7 @@ public sealed interface Command
                 return Result.of(Status.WRONG_TYPE);
             }
             BigDecimal number = found == null ? BigDecimal.ZERO : NumericValues.parseDecimal(found.bytes());
-            if (number == null || found != null && found.isChunked()) {
+            if (number == null || (found != null && found.isChunked())) {
                 return Result.of(Status.NOT_A_NUMBER);
             }
             Value sum = Command.changed(found, NumericValues.format(number.add(by)), state);
@@ -407,6 +410,7 @@ public sealed interface Command
     }
 
     /** Appends to a value. {@link Result#number()} is the new length. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Append(NamespacedKey key, byte[] suffix) implements Command {
         @Override
         public Result apply(KeyState state) {
@@ -428,11 +432,12 @@ public sealed interface Command
 
         @Override
         public long bytes() {
-            return key.stored().length + suffix.length;
+            return (long) key.stored().length + suffix.length;
         }
     }
 
     /** Overwrites a value at an offset, padding it with zeros if needed. {@link Result#number()} is the new length. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record SetRange(NamespacedKey key, long offset, byte[] part) implements Command {
         @Override
         public Result apply(KeyState state) {
@@ -458,7 +463,7 @@ public sealed interface Command
 
         @Override
         public long bytes() {
-            return key.stored().length + part.length;
+            return (long) key.stored().length + part.length;
         }
     }
 
@@ -505,6 +510,7 @@ public sealed interface Command
      * @param key the key that the value is for
      * @param number the chunk's index, consecutive from 0
      */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record AddChunk(NamespacedKey key, long id, int number, byte[] piece) implements Command {
         @Override
         public Result apply(KeyState state) {
@@ -520,7 +526,7 @@ public sealed interface Command
 
         @Override
         public long bytes() {
-            return key.stored().length + piece.length;
+            return (long) key.stored().length + piece.length;
         }
     }
 
@@ -608,7 +614,7 @@ public sealed interface Command
 
     /** Whether the value exists and is not a string. */
     private static boolean isNotString(@Nullable Value found) {
-        return found != null && found.type() != Type.STRING;
+        return found != null && found.type() != Value.Type.STRING;
     }
 
     private static Value changed(@Nullable Value found, byte[] bytes, KeyState state) {
@@ -618,6 +624,6 @@ public sealed interface Command
     private static Result overwrite(
             NamespacedKey key, @Nullable Value found, int offset, byte[] part, int length, KeyState state) {
         Revision<StringEditor> next = Value.stringRevision(found).then(string -> string.write(offset, part, length));
-        return Result.done(null, length, state.put(key, Value.updated(found, Type.STRING, next, state.now())));
+        return Result.done(null, length, state.put(key, Value.updated(found, Value.Type.STRING, next, state.now())));
     }
 }

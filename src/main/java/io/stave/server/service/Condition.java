@@ -74,6 +74,6 @@ public final class Condition {
         if (this == STRING || this == STRING_OR_ABSENT) {
             return found.type() == Value.Type.STRING;
         }
-        return this == PRESENT || version > 0 && found.version() == version;
+        return this == PRESENT || (version > 0 && found.version() == version);
     }
 }

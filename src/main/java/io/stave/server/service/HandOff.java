@@ -79,14 +79,14 @@ public record HandOff(Command write, long taken, long since, long known, boolean
         }
         Command command = transaction.commands().get(0);
         return !command.key().isInternal()
-                && (command instanceof Put put
+                && ((command instanceof Put put
                                 && put.condition() == Condition.NONE
                                 && !put.previous()
                                 && put.chunks() == null
-                                && put.expiry() != Command.KEEP_EXPIRY
-                        || command instanceof Delete delete
+                                && put.expiry() != Command.KEEP_EXPIRY)
+                        || (command instanceof Delete delete
                                 && delete.condition() == Condition.NONE
-                                && !delete.previous());
+                                && !delete.previous()));
     }
 
     /** {@return the key's value at a time in epoch milliseconds, if this is its last write} */
@@ -116,6 +116,7 @@ public record HandOff(Command write, long taken, long since, long known, boolean
     }
 
     @Override
+    @SuppressWarnings("EnumOrdinal") // the ordinal is the encoding
     public Result apply(KeyState state) {
         // A fast clock must not make this write win over future ones.
         long time = Math.min(taken, state.now());

@@ -29,6 +29,7 @@ public final class Hash {
     private static final int MAX_VARINT_BYTES = 5;
 
     /** A field. Neither array may be modified. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     public record Field(byte[] name, byte[] value) {
 
         /** {@return an upper bound on the encoded size} */

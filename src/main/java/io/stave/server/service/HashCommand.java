@@ -4,7 +4,6 @@ import io.stave.server.service.Hash.Field;
 import io.stave.server.service.KeyState.Write;
 import io.stave.server.service.Result.Status;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Value.Type;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -22,7 +21,7 @@ public sealed interface HashCommand extends Command {
     @Override
     default Result apply(KeyState state) {
         Value found = state.get(key());
-        return found != null && found.type() != Type.HASH ? Result.of(Status.WRONG_TYPE) : apply(found, state);
+        return found != null && found.type() != Value.Type.HASH ? Result.of(Status.WRONG_TYPE) : apply(found, state);
     }
 
     @Override
@@ -43,7 +42,7 @@ public sealed interface HashCommand extends Command {
     }
 
     private static Write put(NamespacedKey key, @Nullable Value found, Revision<HashEditor> next, KeyState state) {
-        return state.put(key, Value.updated(found, Type.HASH, next, state.now()));
+        return state.put(key, Value.updated(found, Value.Type.HASH, next, state.now()));
     }
 
     /** Sets one field; returns null if the hash would become too long. */
@@ -111,6 +110,7 @@ public sealed interface HashCommand extends Command {
     }
 
     /** Increments an integer field, like {@link Command.Add}. A missing field counts as 0. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record AddToField(NamespacedKey key, byte[] name, long by) implements HashCommand {
         @Override
         public Result apply(@Nullable Value found, KeyState state) {
@@ -131,11 +131,12 @@ public sealed interface HashCommand extends Command {
 
         @Override
         public long bytes() {
-            return key.stored().length + name.length;
+            return (long) key.stored().length + name.length;
         }
     }
 
     /** Increments a decimal field. {@link Result#value()} is the sum as stored. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record AddDecimalToField(NamespacedKey key, byte[] name, BigDecimal by) implements HashCommand {
         @Override
         public Result apply(@Nullable Value found, KeyState state) {
@@ -153,7 +154,7 @@ public sealed interface HashCommand extends Command {
 
         @Override
         public long bytes() {
-            return key.stored().length + name.length;
+            return (long) key.stored().length + name.length;
         }
     }
 }

@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
  */
 public interface KeyValueService extends AutoCloseable {
 
-    /** How many replicas must agree. On a standalone server all levels are equivalent. */
+    /**
+     * How many replicas must agree. On a standalone server all levels are equivalent. Ordinals are sent to peers, so
+     * add new constants at the end.
+     */
     enum Consistency {
         /**
          * Reads the local replica, however stale. Writes like {@link #QUORUM}, except that a node without a leader
@@ -239,6 +242,7 @@ public interface KeyValueService extends AutoCloseable {
      * @param items the keys, with their values if requested
      * @param next the {@code after} argument for the next page, or null on the last
      */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Page(List<Item> items, byte @Nullable [] next) {
 
         /** Returns the page with the times of its values shifted forward by {@code millis}. */
@@ -250,6 +254,7 @@ public interface KeyValueService extends AutoCloseable {
     }
 
     /** A listed key, with its value if requested. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Item(byte[] key, @Nullable Value value) {
 
         private Item ahead(long millis) {

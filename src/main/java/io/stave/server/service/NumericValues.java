@@ -28,7 +28,7 @@ public final class NumericValues {
         }
         boolean negative = text[0] == '-';
         int first = negative ? 1 : 0;
-        if (first == length || text[first] == '0' && length > 1) {
+        if (first == length || (text[first] == '0' && length > 1)) {
             return null;
         }
         // Accumulate negatively, because the negative range is larger by one.

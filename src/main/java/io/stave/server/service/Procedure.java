@@ -61,6 +61,7 @@ public interface Procedure {
      * @param id if nonzero, a batch starting with this call is applied only once, even if resent within a minute
      * @param isRepeated whether this is a retry, whose original may still be in flight
      */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Call(List<NamespacedKey> keys, byte[] request, boolean onlyReads, long id, boolean isRepeated) {
 
         /** A call that is not retried. */

@@ -8,4 +8,5 @@ package io.stave.server.service;
  * @param sharded whether this is a shard channel; those have a separate set of names
  * @param text the payload; neither it nor the channel name may be modified
  */
+@SuppressWarnings("ArrayRecordComponent") // never compared
 public record PubSubMessage(Namespace namespace, boolean onlyThere, boolean sharded, byte[] channel, byte[] text) {}

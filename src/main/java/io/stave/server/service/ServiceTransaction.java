@@ -29,6 +29,7 @@ public record ServiceTransaction(
      * @param key the client's name for the request, at most 255 bytes
      * @param digest the request's SHA-256; a different request with the same key is rejected
      */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     public record Idempotency(Namespace namespace, byte[] key, byte[] digest) {}
 
     /** Always holds, so that every release applies a transaction that carries it as a marker. */
@@ -73,9 +74,9 @@ public record ServiceTransaction(
                 .allMatch(command -> command instanceof Command.Get
                         || command instanceof Command.Delete
                         || command instanceof Command.DropChunks
-                        || command instanceof Command.Put note
+                        || (command instanceof Command.Put note
                                 && note.key().isInternal()
-                                && (note.hasTimes() || note.key().isMembershipRecord()));
+                                && (note.hasTimes() || note.key().isMembershipRecord())));
     }
 
     /** {@return whether it has expiries, which depend on when it is applied} */

@@ -32,9 +32,9 @@ public record Slots(int from, int to) {
 
     static {
         for (int i = 0; i < TABLE.length; i++) {
-            int sum = i << BITS - Byte.SIZE;
+            int sum = i << (BITS - Byte.SIZE);
             for (int bit = 0; bit < Byte.SIZE; bit++) {
-                sum = (sum & 1 << BITS - 1) == 0 ? sum << 1 : sum << 1 ^ POLYNOMIAL;
+                sum = (sum & 1 << (BITS - 1)) == 0 ? sum << 1 : sum << 1 ^ POLYNOMIAL;
             }
             TABLE[i] = sum & 0xFFFF;
         }
@@ -58,7 +58,7 @@ public record Slots(int from, int to) {
         }
         int sum = 0;
         for (int i = first; i < end; i++) {
-            sum = (sum << Byte.SIZE ^ TABLE[(sum >>> BITS - Byte.SIZE ^ bytes[i]) & 0xFF]) & 0xFFFF;
+            sum = (sum << Byte.SIZE ^ TABLE[(sum >>> (BITS - Byte.SIZE) ^ bytes[i]) & 0xFF]) & 0xFFFF;
         }
         return sum & COUNT - 1;
     }
@@ -103,7 +103,7 @@ public record Slots(int from, int to) {
 
     /** {@return whether the range contains a slot} Internal records are in every range. */
     public boolean has(int slot) {
-        return slot == NO_SLOT || slot >= from && slot < to;
+        return slot == NO_SLOT || (slot >= from && slot < to);
     }
 
     /** {@return whether the range contains a key} */

@@ -59,6 +59,7 @@ public final class AccessControl {
 
     static final int MAX_REVOKED = 1_000;
 
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Token(Grant grant, byte[] digest) {
         String line() {
             Namespace namespace = grant.namespace();
@@ -178,7 +179,7 @@ public final class AccessControl {
 
     /** Parses a line. Returns null for a blank line or a comment. */
     private static @Nullable Token token(String line) {
-        String[] words = SPACE.split(COMMENT.matcher(line).replaceFirst("").strip());
+        String[] words = SPACE.split(COMMENT.matcher(line).replaceFirst("").strip(), -1);
         if (words[0].isEmpty()) {
             return null;
         }

@@ -37,6 +37,7 @@ public final class BoundedReadAllocator implements RecvByteBufAllocator {
     }
 
     @Override
+    @SuppressWarnings("deprecation") // Netty's interface requires this type
     public Handle newHandle() {
         return new DelegatingHandle(usual.newHandle()) {
             @Override

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Grant(String name, Right right, @Nullable Namespace namespace) {
 
-    /** The permission levels. Each includes the previous ones. */
+    /** The permission levels. Each includes the previous ones. Ordinals are sent to peers and must not change. */
     public enum Right {
         READ,
         WRITE,

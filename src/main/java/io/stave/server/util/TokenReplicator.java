@@ -61,7 +61,7 @@ public final class TokenReplicator {
         if (joins && !Files.exists(file)) {
             Path unused = Files.createFile(file);
         }
-        return joins || NodeDirectory.isNode(data) && Files.exists(file);
+        return joins || (NodeDirectory.isNode(data) && Files.exists(file));
     }
 
     /** Starts a synchronization round. Call about once per second, from one thread at a time. */

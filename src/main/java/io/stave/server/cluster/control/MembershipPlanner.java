@@ -80,9 +80,9 @@ final class MembershipPlanner implements Planner {
         NodeReport said = state.reports().get(member);
         return !member.equals(state.self())
                 && (state.silent().contains(member)
-                        || said != null
+                        || (said != null
                                 && (!said.isFrom(member)
-                                        || !said.state().problem().isEmpty()));
+                                        || !said.state().problem().isEmpty())));
     }
 
     /** The regions record, updated from the current reports. */
@@ -101,7 +101,7 @@ final class MembershipPlanner implements Planner {
         }
         Regions now = nodes.equals(noted.nodes()) ? noted : noted.with(nodes);
         boolean isLost = state.members().stream().noneMatch(now::votes);
-        if (nodes.isEmpty() || !now.primary().isEmpty() && !isLost) {
+        if (nodes.isEmpty() || (!now.primary().isEmpty() && !isLost)) {
             return now;
         }
         return now.withPrimary(state.members().stream()

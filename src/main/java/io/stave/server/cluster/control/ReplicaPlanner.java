@@ -361,7 +361,7 @@ final class ReplicaPlanner implements Planner {
             List<PeerId> others =
                     leader.members().stream().filter(one -> !one.equals(member)).toList();
             boolean areEnough = others.stream().filter(this::isAvailable).count() > others.size() / 2;
-            return leader.members().contains(member) && !areEnough || isNeededByChild(member)
+            return (leader.members().contains(member) && !areEnough) || isNeededByChild(member)
                     ? null
                     : ask(ReplicaProtocol.REMOVE, member);
         }

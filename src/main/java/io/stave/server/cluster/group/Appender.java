@@ -41,6 +41,7 @@ final class Appender {
      *
      * @param encoded the encoded transaction; its timestamp is set in place
      */
+    @SuppressWarnings("ReferenceEquality") // at() returns the same instance if there is no expiry to convert
     CompletableFuture<Attempt<Outcome>> append(byte[] encoded, ServiceTransaction transaction) {
         if (TransactionCodec.hasExpired(encoded, context.node().clock().millis())) {
             return CompletableFuture.completedFuture(Attempt.retry());

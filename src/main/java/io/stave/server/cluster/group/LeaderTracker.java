@@ -52,7 +52,7 @@ public final class LeaderTracker {
 
     /** Records the leader of term {@code since}. Reports from older terms are ignored. */
     public synchronized void onLeaderElected(PeerId node, long since) {
-        if (since < term || since == term && node.equals(leader)) {
+        if (since < term || (since == term && node.equals(leader))) {
             return;
         }
         if (since > term) {

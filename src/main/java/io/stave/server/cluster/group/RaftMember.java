@@ -309,7 +309,7 @@ public final class RaftMember implements AutoCloseable {
         long bytes = entries.appended();
         long index = entries.getLastLogIndex();
         boolean frees = shortOfSpace || machine.hasReceivedSnapshot();
-        boolean now = frees && !wait
+        boolean now = (frees && !wait)
                 ? snapshotTicks++ % SECONDS_BETWEEN_SNAPSHOTS == 0
                 : !wait && (bytes - bytesBefore > MAX_LOG_BYTES || index - entriesBefore > MAX_LOG_ENTRIES);
         // The margin also governs JRaft's periodic snapshots.

@@ -80,7 +80,7 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
 
     @Override
     public boolean init(@Nullable Void unused) {
-        boolean done = super.init(unused);
+        boolean done = super.init(null);
         deletePartial(getLastSnapshotIndex());
         return done;
     }

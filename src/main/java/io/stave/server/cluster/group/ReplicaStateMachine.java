@@ -241,7 +241,7 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
     @Override
     public boolean onSnapshotLoad(SnapshotReader reader) {
         try {
-            SnapshotMeta meta = (SnapshotMeta) reader.load();
+            SnapshotMeta meta = reader.load();
             LogId last = new LogId(meta.getLastIncludedIndex(), meta.getLastIncludedTerm());
             installSnapshot(last, () -> swapData(Path.of(reader.getPath(), CHECKPOINT)));
             Directories.delete(root.resolve(OLD)); // also any leftover from a crash during the last install

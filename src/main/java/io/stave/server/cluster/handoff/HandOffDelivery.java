@@ -173,7 +173,7 @@ public final class HandOffDelivery implements AutoCloseable {
         if (isEmpty || !isMember.getAsBoolean()) {
             settle(isEmpty, before);
         }
-        boolean hasWork = !isEmpty || store.refusedCount() + store.doneCount() > 0 && hasAbsentNodeReturned();
+        boolean hasWork = !isEmpty || (store.refusedCount() + store.doneCount() > 0 && hasAbsentNodeReturned());
         if (hasWork && isMember.getAsBoolean() && nanos() - next >= 0) {
             isSending = true;
             sendAll(before);
@@ -181,7 +181,7 @@ public final class HandOffDelivery implements AutoCloseable {
     }
 
     private void settle(boolean isSettled, long before) {
-        if (!store.isIntact() || !isMember.getAsBoolean() && store.waitingCount() > 0) {
+        if (!store.isIntact() || (!isMember.getAsBoolean() && store.waitingCount() > 0)) {
             node.handOffs().settled(HandOffTracker.UNSETTLED);
         } else if (isSettled) {
             node.handOffs().settled(before);

@@ -30,6 +30,7 @@ import javax.net.ssl.X509TrustManager;
  *     {@link CertificateAuthority}, the expiry in minutes since the Unix epoch (4 bytes), the id of the member to
  *     replace, which may be empty, and an HMAC (16 bytes)
  */
+@SuppressWarnings("ArrayRecordComponent") // never compared
 public record Invitation(PeerId member, byte[] secret) {
 
     private static final Duration VALIDITY = Duration.ofDays(1);

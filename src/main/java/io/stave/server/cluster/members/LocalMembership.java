@@ -103,7 +103,7 @@ public final class LocalMembership {
             return;
         }
         // A learner has no election timeout, so it would wait for its leader forever.
-        boolean alone = !member.get().hasLeader() || isBehind && !member.get().isVoter();
+        boolean alone = !member.get().hasLeader() || (isBehind && !member.get().isVoter());
         isolatedSeconds = alone ? isolatedSeconds + 1 : 0;
         if (now.state() == State.JOINING && member.get().isLeader() && known().equals(List.of(now.self()))) {
             updateFile(file -> file.with(known(), State.MEMBER)); // No other node is left to confirm it.
@@ -191,7 +191,9 @@ public final class LocalMembership {
             if (!members.contains(node.getEndpoint())) {
                 var unused = exchangeEpochs(node).thenAccept(said -> NodeFile.peers(said.members()).stream()
                         .filter(other -> !members.contains(other.getEndpoint()))
-                        .forEach(this::exchangeEpochs));
+                        .forEach(other -> {
+                            var unusedReply = exchangeEpochs(other);
+                        }));
             }
         }
     }

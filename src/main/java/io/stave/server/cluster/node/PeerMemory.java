@@ -82,7 +82,7 @@ public final class PeerMemory {
     }
 
     private Known decode(String line) throws IOException {
-        String[] words = line.split(" ");
+        String[] words = line.split(" ", 0);
         try {
             Map<String, Long> logs = new HashMap<>();
             for (int i = 2; i + 1 < words.length; i += 2) {
@@ -151,7 +151,8 @@ public final class PeerMemory {
         Known before = nodes.getOrDefault(name, Known.NOTHING);
         Known now = before.with(said);
         nodes.put(name, now);
-        if (!now.run.equals(before.run) || !now.equals(before) && System.nanoTime() - lastSaved > SAVE_INTERVAL_NANOS) {
+        if (!now.run.equals(before.run)
+                || (!now.equals(before) && System.nanoTime() - lastSaved > SAVE_INTERVAL_NANOS)) {
             StringBuilder lines = new StringBuilder();
             nodes.forEach((node, known) -> lines.append(node.replace(":", "\\:"))
                     .append(" = ")

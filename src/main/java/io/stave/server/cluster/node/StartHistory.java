@@ -64,8 +64,8 @@ public record StartHistory(long number, List<Long> ids) {
     boolean isMissing(StartHistory heard) {
         long since = number - heard.number;
         return since < 0
-                || heard.number > 0
+                || (heard.number > 0
                         && since < ids.size()
-                        && !ids.get((int) since).equals(heard.ids.get(0));
+                        && !ids.get((int) since).equals(heard.ids.get(0)));
     }
 }

@@ -149,12 +149,13 @@ public final class Freshness {
         Map<PeerId, CompletableFuture<Boolean>> members = confirmations(millis);
         AtomicInteger count = new AtomicInteger();
         CompletableFuture<Integer> enough = new CompletableFuture<>();
-        members.values()
-                .forEach(member -> member.thenAccept(has -> {
-                    if (has && count.incrementAndGet() >= wanted) {
-                        enough.complete(count.get());
-                    }
-                }));
+        for (CompletableFuture<Boolean> confirmation : members.values()) {
+            var unused = confirmation.thenAccept(has -> {
+                if (has && count.incrementAndGet() >= wanted) {
+                    enough.complete(count.get());
+                }
+            });
+        }
         Runnable end = () -> enough.complete(count.get());
         var unused = CompletableFuture.allOf(members.values().toArray(CompletableFuture<?>[]::new))
                 .thenRun(end);

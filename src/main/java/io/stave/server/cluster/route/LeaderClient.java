@@ -140,7 +140,7 @@ public final class LeaderClient {
         if (tooLong != null) {
             return CompletableFuture.failedFuture(tooLong);
         }
-        long bytes = entry.length + OVERHEAD;
+        long bytes = (long) entry.length + OVERHEAD;
         if (pendingBytes.addAndGet(bytes) > MAX_PENDING_BYTES) {
             pendingBytes.addAndGet(-bytes);
             return CompletableFuture.failedFuture(Proposal.busy());
@@ -376,7 +376,7 @@ public final class LeaderClient {
         String group = GroupContext.displayName(client.group());
         try {
             PeerId leader = leads.get();
-            return leader == null || localService != null && localService.isLocal(leader)
+            return leader == null || (localService != null && localService.isLocal(leader))
                     ? "no node leads " + group + ": a majority has to be up and connected"
                     : leader.getEndpoint() + ", which leads " + group + ", does not answer this node";
         } catch (ServiceException e) {

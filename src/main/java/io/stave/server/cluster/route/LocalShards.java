@@ -83,7 +83,7 @@ public final class LocalShards implements AutoCloseable {
         }
 
         ShardState state(int number) {
-            boolean isLost = isDamaged || !problem.isEmpty() && System.nanoTime() - since > OPEN_TIMEOUT_NANOS;
+            boolean isLost = isDamaged || (!problem.isEmpty() && System.nanoTime() - since > OPEN_TIMEOUT_NANOS);
             return ShardState.unopened(number, name, problem, isLost);
         }
     }
@@ -252,7 +252,7 @@ public final class LocalShards implements AutoCloseable {
         Configuration members = new Configuration();
         boolean isKnown = members.parse(String.join(",", offspring.members()));
         if (!isKnown
-                || !members.contains(own) && !members.getLearners().contains(own)
+                || (!members.contains(own) && !members.getLearners().contains(own))
                 || !directories.neverExisted(number)) {
             return;
         }

@@ -155,7 +155,7 @@ public final class Messenger {
     }
 
     private static long cost(PubSubMessage message) {
-        return OVERHEAD + message.channel().length + message.text().length;
+        return (long) OVERHEAD + message.channel().length + message.text().length;
     }
 
     static ByteString encode(List<PubSubMessage> messages) {

@@ -191,6 +191,7 @@ public final class RemoteShard implements ShardHandle {
     }
 
     /** Tries the replicas in turn until one responds, which is safe for reads. */
+    @SuppressWarnings("EnumOrdinal") // the ordinal is the encoding
     private <T> CompletableFuture<T> read(
             byte what, Consistency consistency, byte[] wanted, long millis, Deadline deadline, Decoder<T> decoder) {
         byte[] bytes = new byte[1 + wanted.length];

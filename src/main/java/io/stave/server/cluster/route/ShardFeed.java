@@ -344,7 +344,7 @@ public final class ShardFeed implements Watchers.Source {
             long now = System.nanoTime();
             long since = now - marked.computeIfAbsent(part.number(), unused -> now);
             boolean isSilent = since > MAX_MARK_INTERVAL_NANOS;
-            if (isSilent || found.isMarkDue() && since > TimeUnit.MILLISECONDS.toNanos(2 * MARK_JITTER_MILLIS)) {
+            if (isSilent || (found.isMarkDue() && since > TimeUnit.MILLISECONDS.toNanos(2 * MARK_JITTER_MILLIS))) {
                 marked.put(part.number(), now);
                 node.machine().schedule(ThreadLocalRandom.current().nextInt(MARK_JITTER_MILLIS), () -> {
                     var unused = ask(part, ALL, -1, 1, 0).thenAccept(present -> {

@@ -61,6 +61,7 @@ public sealed interface ShardQuery<T> {
     T readResult(DataInputStream in) throws IOException;
 
     /** Lists keys in order; see {@link KeyValueService#list}. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Keys(Slots slots, Namespace namespace, byte[] prefix, byte @Nullable [] after, int limit, boolean values)
             implements ShardQuery<Page> {
 

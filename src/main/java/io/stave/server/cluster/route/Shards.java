@@ -113,7 +113,7 @@ public final class Shards implements ShardSource, AutoCloseable {
     @Override
     public @Nullable LocalShard local(int number) {
         LocalShard local = number == GroupContext.HOME ? home : here.get(number);
-        return local == null || local.supervisor().isStopped() && number != GroupContext.HOME ? null : local;
+        return local == null || (local.supervisor().isStopped() && number != GroupContext.HOME) ? null : local;
     }
 
     private RemoteShard remote(int number) {
@@ -280,9 +280,9 @@ public final class Shards implements ShardSource, AutoCloseable {
         int wanted = Math.min(ShardMap.REPLICAS, possibleVoters(view));
         long incomplete = now.shards().stream()
                 .filter(part -> view.respondingVoters(part.number()) < wanted
-                        || part.all().stream()
+                        || (part.all().stream()
                                         .anyMatch(member -> member.getEndpoint().equals(self))
-                                && !isComplete(here.get(part.number())))
+                                && !isComplete(here.get(part.number()))))
                 .count();
         return incomplete == 0
                 ? null

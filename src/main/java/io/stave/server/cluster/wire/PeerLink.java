@@ -368,7 +368,7 @@ public final class PeerLink extends SimpleChannelInboundHandler<ByteBuf> {
     void disconnect() {
         closedLocally = true;
         fail(new IOException(to + " does not answer"));
-        var unused = ready.thenAccept(Channel::close);
+        var unused = ready.thenApply(Channel::close);
     }
 
     /** Fails all pending calls. The next call gets a new link. */

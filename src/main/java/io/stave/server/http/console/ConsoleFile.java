@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param contentType the media type
  * @param bytes the file's content; must not be modified
  */
+@SuppressWarnings("ArrayRecordComponent") // never compared
 public record ConsoleFile(String contentType, byte[] bytes) {
 
     /**

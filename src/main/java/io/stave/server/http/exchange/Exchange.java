@@ -105,7 +105,7 @@ public final class Exchange {
 
     /** {@return whether the request has been fully received and the response fully sent} */
     boolean isComplete() {
-        return pendingCalls == 0 && (response.closed() || request.isEnded() && gone);
+        return pendingCalls == 0 && (response.closed() || (request.isEnded() && gone));
     }
 
     public ClientConnection client() {
@@ -113,7 +113,7 @@ public final class Exchange {
     }
 
     public boolean isHead() {
-        return request.method() == HttpMethod.HEAD;
+        return HttpMethod.HEAD.equals(request.method());
     }
 
     /** {@return the header's value, or null} Repeated headers are joined with commas. */

@@ -51,7 +51,7 @@ public final class HttpException extends RuntimeException {
                                             + "password of any user")
                             .with("WWW-Authenticate", "Basic realm=\"stave\", charset=\"UTF-8\", Bearer");
         }
-        if (failure instanceof ChangesLostException lost) {
+        if (failure instanceof ChangesLostException) {
             return new HttpException(
                     410,
                     "CHANGES_LOST",

@@ -90,7 +90,7 @@ public final class GrpcCall {
 
     /** {@return whether the request is a gRPC call} */
     public static boolean isCall(HttpServerRequest request) {
-        if (request.version() != HttpVersion.HTTP_2 || request.method() != HttpMethod.POST) {
+        if (request.version() != HttpVersion.HTTP_2 || !HttpMethod.POST.equals(request.method())) {
             return false;
         }
         String type = request.headers().get(HttpHeaders.CONTENT_TYPE);

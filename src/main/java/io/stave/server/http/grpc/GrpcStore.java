@@ -206,7 +206,7 @@ public final class GrpcStore {
         };
         // A hash must be rendered as JSON even to report its length.
         ToLongFunction<@Nullable Value> needed =
-                value -> value == null || value.type() == Value.Type.STRING && !wanted.test(value)
+                value -> value == null || (value.type() == Value.Type.STRING && !wanted.test(value))
                         ? 0
                         : HashJson.memory(value, MEMORY_FACTOR);
         finder.find(call.exchange(), read, needed, value -> {

@@ -80,7 +80,7 @@ final class GrpcStreams {
 
     private static ByteRange range(DownloadRequest request, long length) {
         long from = request.getOffset();
-        if (from < 0 || from > length || from == length && from > 0) {
+        if (from < 0 || from > length || (from == length && from > 0)) {
             throw new HttpException(416, "NO_SUCH_RANGE", "the value has " + length + " bytes, none at this offset");
         }
         long wanted = request.getLength();
@@ -155,7 +155,7 @@ final class GrpcStreams {
         /** Appends data, which is never enough to complete two chunks. */
         private CompletableFuture<@Nullable Void> add(NamespacedKey place, ByteString data) {
             received += data.size();
-            if (length > 0 && received > length || data.size() > Value.CHUNK_LENGTH) {
+            if ((length > 0 && received > length) || data.size() > Value.CHUNK_LENGTH) {
                 throw HttpException.invalid(
                         data.size() > Value.CHUNK_LENGTH
                                 ? "a message is limited to " + Value.CHUNK_LENGTH + " bytes of 'data'"
@@ -173,7 +173,7 @@ final class GrpcStreams {
                     piece = Arrays.copyOf(piece, Math.min(wanted, Value.CHUNK_LENGTH));
                 }
                 int count = Math.min(piece.length - filled, data.size() - from);
-                data.copyTo(piece, from, filled, count);
+                data.substring(from, from + count).copyTo(piece, filled);
                 filled += count;
                 from += count;
             }

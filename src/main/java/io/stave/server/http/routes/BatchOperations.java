@@ -85,7 +85,7 @@ public final class BatchOperations {
             while (json.nextToken() != JsonToken.END_ARRAY) {
                 batch.add(json);
             }
-            if (wrapped && json.nextToken() != JsonToken.END_OBJECT || json.nextToken() != null) {
+            if ((wrapped && json.nextToken() != JsonToken.END_OBJECT) || json.nextToken() != null) {
                 throw malformed();
             }
             return batch;

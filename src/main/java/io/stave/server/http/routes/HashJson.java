@@ -5,7 +5,6 @@ import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.exchange.ResponseJson;
 import io.stave.server.service.Hash;
 import io.stave.server.service.Value;
-import io.stave.server.service.Value.Type;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -32,7 +31,7 @@ public final class HashJson {
 
     /** {@return the value as sent to clients: a hash as JSON, anything else unchanged} */
     public static Value render(Value value) {
-        if (value.type() != Type.HASH || value.isChunked()) {
+        if (value.type() != Value.Type.HASH || value.isChunked()) {
             return value;
         }
         byte[] json = ResponseJson.write(fields -> write(fields, Hash.of(value)));
@@ -41,7 +40,7 @@ public final class HashJson {
 
     /** {@return the memory needed to send a value, given the cost per byte of a string} */
     public static long memory(Value value, long factor) {
-        return value.bytes().length * (value.type() == Type.HASH ? Math.max(factor, MEMORY_FACTOR) : factor);
+        return value.bytes().length * (value.type() == Value.Type.HASH ? Math.max(factor, MEMORY_FACTOR) : factor);
     }
 
     /** Writes the fields of a hash into an open JSON object. */

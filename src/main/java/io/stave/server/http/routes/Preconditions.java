@@ -103,7 +103,7 @@ public final class Preconditions {
      */
     static boolean rangeApplies(Exchange exchange, Value value, ResponseFormat shape) {
         String onlyOf = exchange.header(IF_RANGE);
-        return onlyOf == null || !onlyOf.startsWith(WEAK) && bare(onlyOf).equals(text(value.version(), shape));
+        return onlyOf == null || (!onlyOf.startsWith(WEAK) && bare(onlyOf).equals(text(value.version(), shape)));
     }
 
     /** Whether the list contains an ETag of the value, in any format. */
@@ -117,7 +117,7 @@ public final class Preconditions {
         if (tags.equals(ANY)) {
             return true;
         }
-        for (String tag : tags.split(",")) {
+        for (String tag : tags.split(",", -1)) {
             if (bare(tag).equals(wanted)) {
                 return true;
             }

@@ -16,6 +16,7 @@ public enum ResponseFormat {
     private static final String APPLICATION_JSON = "application/json";
 
     /** The {@code Vary} header. */
+    @SuppressWarnings("ImmutableEnumChecker") // an immutable, pre-encoded string
     final CharSequence vary;
 
     ResponseFormat(String vary) {
@@ -33,8 +34,8 @@ public enum ResponseFormat {
         }
         double octets = 0;
         double json = 0;
-        for (String range : accept.split(",")) {
-            String[] parts = range.split(";");
+        for (String range : accept.split(",", -1)) {
+            String[] parts = range.split(";", -1);
             String type = parts[0].strip();
             if (type.equalsIgnoreCase(OCTETS)) {
                 octets = quality(parts);

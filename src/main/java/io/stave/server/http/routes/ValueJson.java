@@ -3,7 +3,6 @@ package io.stave.server.http.routes;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.stave.server.service.Hash;
 import io.stave.server.service.Value;
-import io.stave.server.service.Value.Type;
 import java.io.IOException;
 import java.time.Instant;
 
@@ -19,7 +18,7 @@ final class ValueJson {
     static void write(JsonGenerator json, Value value) throws IOException {
         if (value.isChunked()) {
             json.writeNumberField("length", value.length());
-        } else if (value.type() == Type.HASH) {
+        } else if (value.type() == Value.Type.HASH) {
             HashJson.write(json, Hash.of(value));
         } else {
             json.writeFieldName("value");

@@ -252,7 +252,7 @@ final class ConnectionCommands {
                     .collect(Collectors.joining()));
         } else if (words.is(1, "REPLY") && count == 3) {
             reply(client, words);
-        } else if (!words.is(1, "NO-EVICT") && !words.is(1, "NO-TOUCH") || count != 3) {
+        } else if ((!words.is(1, "NO-EVICT") && !words.is(1, "NO-TOUCH")) || count != 3) {
             throw RedisCommandTable.unknownSubcommand(words);
         }
         client.reply(answer);

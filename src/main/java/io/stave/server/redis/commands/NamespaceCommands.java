@@ -76,7 +76,7 @@ final class NamespaceCommands {
     }
 
     private static void checkFlush(CommandArgs words) {
-        if (words.count() > 2 || words.count() == 2 && !words.is(1, "SYNC") && !words.is(1, "ASYNC")) {
+        if (words.count() > 2 || (words.count() == 2 && !words.is(1, "SYNC") && !words.is(1, "ASYNC"))) {
             throw new ReplyException(ReplyException.SYNTAX);
         }
     }

@@ -153,7 +153,7 @@ final class ServerCommands {
             }
         }
         // Outside a transaction, store the value even if it is unchanged: the previous attempt may have failed.
-        if (wanted == null || client.queue() != null && wanted.equals(events.setting())) {
+        if (wanted == null || (client.queue() != null && wanted.equals(events.setting()))) {
             client.reply((nothing, out) -> out.ok());
         } else if (client.queue() != null) {
             throw new ReplyException("ERR " + KEY_EVENTS + " cannot be changed in a transaction or script");

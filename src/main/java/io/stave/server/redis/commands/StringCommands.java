@@ -241,7 +241,7 @@ final class StringCommands {
             long length = length(value);
             long from = Math.max(0, first < 0 ? first + length : first);
             long to = Math.min(length - 1, Math.max(0, last < 0 ? last + length : last));
-            if (value == null || from > to || first < 0 && last < 0 && first > last) {
+            if (value == null || from > to || (first < 0 && last < 0 && first > last)) {
                 out.bulk(new byte[0]);
             } else {
                 out.part(value, from, to - from + 1);

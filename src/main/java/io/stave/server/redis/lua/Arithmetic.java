@@ -10,6 +10,8 @@ enum Arithmetic {
     POWER("^", "__pow");
 
     private final String symbol;
+
+    @SuppressWarnings("ImmutableEnumChecker") // LuaString is immutable
     final LuaString event;
 
     Arithmetic(String symbol, String event) {

@@ -18,6 +18,7 @@ public final class Coroutine {
     private static final Object[] END = {};
 
     /** What a coroutine passes to its resumer: yielded values, final results or a failure. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Message(Object[] values, @Nullable RuntimeException failure, boolean isOver) {}
 
     private final LuaState run;
@@ -65,7 +66,7 @@ public final class Coroutine {
             if (current == null) {
                 throw run.error("attempt to yield across metamethod/C-call boundary");
             }
-            return current.yield(with.all());
+            return current.suspend(with.all());
         });
         LuaFunction.add(library, "status", (run, with) -> LuaFunction.values(LuaString.of(of(with).status)));
         LuaFunction.add(
@@ -154,7 +155,7 @@ public final class Coroutine {
         }
     }
 
-    private Object[] yield(Object[] values) {
+    private Object[] suspend(Object[] values) {
         top = run.top;
         NativeCall yielding = run.nativeCall;
         status = "suspended";

@@ -94,7 +94,7 @@ final class Lexer {
             String name = new String(text, begin, at - begin, StandardCharsets.ISO_8859_1);
             return KEYWORDS.contains(name) ? new Token(name, name, line) : new Token(NAME, name, line);
         }
-        if (LuaNumbers.isDigit(first) || first == '.' && LuaNumbers.isDigit(character(1))) {
+        if (LuaNumbers.isDigit(first) || (first == '.' && LuaNumbers.isDigit(character(1)))) {
             return number();
         }
         if (first == '"' || first == '\'') {
@@ -124,7 +124,7 @@ final class Lexer {
     }
 
     private static boolean isLetter(int character) {
-        return character >= 'a' && character <= 'z' || character >= 'A' && character <= 'Z' || character == '_';
+        return (character >= 'a' && character <= 'z') || (character >= 'A' && character <= 'Z') || character == '_';
     }
 
     /** Skips whitespace and comments. */
@@ -134,7 +134,7 @@ final class Lexer {
             if (next == '\n') {
                 line++;
                 at++;
-            } else if (next == ' ' || next >= '\t' && next <= '\r') {
+            } else if (next == ' ' || (next >= '\t' && next <= '\r')) {
                 at++;
             } else if (next == '-' && character(1) == '-') {
                 at += 2;

@@ -181,7 +181,7 @@ final class LuaParser {
             }
             case "return" -> {
                 take();
-                return results(line);
+                return results();
             }
             case "break" -> {
                 take();
@@ -191,7 +191,7 @@ final class LuaParser {
                 return Statement.BREAK;
             }
             default -> {
-                return callOrAssignment(line);
+                return callOrAssignment();
             }
         }
     }
@@ -212,7 +212,7 @@ final class LuaParser {
             require("then");
             bodies.add(block());
         } while (token.is("elseif"));
-        Statement otherwise = takeIf("else") ? block() : Statement.EMPTY;
+        Statement otherwise = takeIf("else") ? block() : new Statement.Block(new Statement[0]);
         requireEnd("end", "if", line);
         return new Statement.If(conditions.toArray(Expression[]::new), bodies.toArray(Statement[]::new), otherwise);
     }
@@ -284,14 +284,14 @@ final class LuaParser {
         return new Statement.Locals(names.stream().map(scope::add).toArray(Local[]::new), values);
     }
 
-    private Statement results(int line) {
+    private Statement results() {
         Expression[] values = isBlockEnd() || token.is(";") ? new Expression[0] : expressions();
         return values.length == 1 && values[0] instanceof Expression.Call call
                 ? new Statement.TailCall(call)
                 : new Statement.Return(values);
     }
 
-    private Statement callOrAssignment(int line) {
+    private Statement callOrAssignment() {
         Expression first = suffixed();
         if (first instanceof Expression.Call && !token.is("=") && !token.is(",")) {
             return new Statement.CallStatement(first);

@@ -53,7 +53,7 @@ public final class LuaString implements Comparable<LuaString> {
 
     @Override
     public boolean equals(Object other) {
-        return this == other || other instanceof LuaString that && Arrays.equals(bytes, that.bytes);
+        return this == other || (other instanceof LuaString that && Arrays.equals(bytes, that.bytes));
     }
 
     @Override

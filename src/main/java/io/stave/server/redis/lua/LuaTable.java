@@ -225,7 +225,7 @@ public final class LuaTable {
     public Object @Nullable [] next(Object key) {
         int index = key instanceof Double number ? index(number) : 0;
         int entry = 0;
-        if (key == NIL || index > 0 && index <= count) {
+        if (key == NIL || (index > 0 && index <= count)) {
             for (int i = index; i < count; i++) {
                 if (array[i] != NIL) {
                     return new Object[] {(double) (i + 1), array[i]};

@@ -15,8 +15,6 @@ abstract class Statement {
     /** Signals a tail call, whose callee and arguments are in the frame. */
     static final Object TAIL_CALL = new Object();
 
-    static final Statement EMPTY = new Block(new Statement[0]);
-
     static final Statement BREAK = new Statement() {
         @Override
         Object run(CallFrame frame) {

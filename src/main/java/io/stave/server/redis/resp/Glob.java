@@ -160,7 +160,7 @@ public final class Glob {
         for (int i = first; i < places.length; i++) {
             long before = places[i];
             long passed = before & next[i];
-            long now = passed << 1 | carry | before & stars[i];
+            long now = passed << 1 | carry | (before & stars[i]);
             carry = passed >>> 63;
             places[i] = now;
             if (now != 0) {

@@ -53,7 +53,7 @@ final class InlineCommand {
                 }
             }
             at++;
-            if (at > to || at < to && !isSpace(line[at])) {
+            if (at > to || (at < to && !isSpace(line[at]))) {
                 throw new ReplyException("ERR Protocol error: unbalanced quotes in request");
             }
         }
@@ -91,6 +91,6 @@ final class InlineCommand {
     }
 
     private static boolean isSpace(byte character) {
-        return character == ' ' || character >= '\t' && character <= '\r' || character == 0;
+        return character == ' ' || (character >= '\t' && character <= '\r') || character == 0;
     }
 }

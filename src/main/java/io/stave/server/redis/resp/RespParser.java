@@ -354,7 +354,7 @@ public final class RespParser {
             value = 10 * value + input[i] - '0';
             i++;
         }
-        if (i < end && input[i] != '\r' || i < end && i == first || i - at > MAX_NUMBER_LINE) {
+        if ((i < end && input[i] != '\r') || (i < end && i == first) || i - at > MAX_NUMBER_LINE) {
             return INVALID;
         }
         if (i + 1 >= end) {

@@ -64,7 +64,7 @@ record CompiledScript(LuaString body, String digest, Script script, boolean read
 
     /** Parses a shebang such as {@code #!lua flags=no-writes}. */
     private static boolean readOnly(String line) {
-        String[] words = line.split(" +");
+        String[] words = line.split(" +", 0);
         if (!words[0].equals(ENGINE)) {
             throw new ReplyException("ERR Unexpected engine in script shebang: " + words[0]);
         }
@@ -73,7 +73,7 @@ record CompiledScript(LuaString body, String digest, Script script, boolean read
             if (!words[i].startsWith("flags=")) {
                 throw new ReplyException("ERR Unknown lua shebang option: " + words[i]);
             }
-            for (String flag : words[i].substring("flags=".length()).split(",")) {
+            for (String flag : words[i].substring("flags=".length()).split(",", -1)) {
                 if (!flag.isEmpty() && !FLAGS.contains(flag)) {
                     throw new ReplyException("ERR Unexpected flag in script shebang: " + flag);
                 }

@@ -22,6 +22,7 @@ import java.util.List;
  * @param grant the client's permissions
  * @param namespace the client's selected namespace
  */
+@SuppressWarnings("ArrayRecordComponent") // never compared
 record ScriptRequest(
         byte[] body,
         boolean readOnly,
@@ -34,6 +35,7 @@ record ScriptRequest(
     private static final byte FORMAT = 1;
     private static final Right[] RIGHTS = Right.values();
 
+    @SuppressWarnings("EnumOrdinal") // the ordinal is the encoding
     byte[] encode() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {

@@ -52,6 +52,7 @@ public final class OutcomeCodec {
         return bytes.toByteArray();
     }
 
+    @SuppressWarnings("EnumOrdinal") // the ordinal is the encoding
     private static void write(Outcome outcome, DataOutputStream out) throws IOException {
         out.writeBoolean(outcome.applied());
         out.writeInt(outcome.failed());

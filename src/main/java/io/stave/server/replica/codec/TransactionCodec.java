@@ -31,8 +31,8 @@ import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ServiceTransaction.Idempotency;
 import io.stave.server.service.ServiceTransaction.Requirement;
 import io.stave.server.service.Slots;
+import io.stave.server.service.Value;
 import io.stave.server.service.Value.Chunks;
-import io.stave.server.service.Value.Type;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -162,7 +162,7 @@ public final class TransactionCodec {
     /** Sets the time and the leader's flags of an encoded transaction; see {@link Stamped}. */
     public static void stamp(byte[] encoded, long time, int notes) {
         ByteBuffer.wrap(encoded).putLong(TIME_OFFSET, time);
-        encoded[FLAGS_OFFSET] = (byte) (encoded[FLAGS_OFFSET] & (ALL_OR_NOTHING | IDEMPOTENCY) | notes);
+        encoded[FLAGS_OFFSET] = (byte) ((encoded[FLAGS_OFFSET] & (ALL_OR_NOTHING | IDEMPOTENCY)) | notes);
     }
 
     /**
@@ -183,6 +183,7 @@ public final class TransactionCodec {
         out.write(key.stored());
     }
 
+    @SuppressWarnings("EnumOrdinal") // the ordinal is the encoding
     private static void write(Command command, DataOutputStream out) throws IOException {
         if (command instanceof Get get) {
             begin(GET, get.key(), out);
@@ -296,7 +297,7 @@ public final class TransactionCodec {
         out.writeByte((chunks == null ? 0 : HAS_CHUNKS)
                 | (type == null ? 0 : HAS_CONTENT_TYPE)
                 | (put.previous() ? PREVIOUS : 0)
-                | (put.type() == Type.HASH ? HASH : 0));
+                | (put.type() == Value.Type.HASH ? HASH : 0));
         LengthPrefixed.write(put.value(), out);
         if (chunks != null) {
             out.writeLong(chunks.id());
@@ -435,7 +436,7 @@ public final class TransactionCodec {
                 in.getLong(),
                 Condition.of(in.getLong()),
                 (flags & PREVIOUS) != 0,
-                (flags & HASH) == 0 ? Type.STRING : Type.HASH);
+                (flags & HASH) == 0 ? Value.Type.STRING : Value.Type.HASH);
     }
 
     private static NamespacedKey key(ByteBuffer in) {

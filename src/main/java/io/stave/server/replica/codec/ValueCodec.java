@@ -4,7 +4,6 @@ import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Value;
 import io.stave.server.service.Value.Chunks;
-import io.stave.server.service.Value.Type;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
@@ -38,7 +37,7 @@ public final class ValueCodec {
     private static final int TIME_LENGTH = 6;
     private static final int HEADER_LENGTH = 1 + 1 + TIME_LENGTH;
 
-    private static final Type[] TYPES = Type.values();
+    private static final Value.Type[] TYPES = Value.Type.values();
 
     /**
      * The maximum overhead of a value, excluding its content type. It decides which transactions are too large, so it
@@ -56,6 +55,7 @@ public final class ValueCodec {
      *
      * @param version the write's version, or 0 to use the version of the store's record
      */
+    @SuppressWarnings("EnumOrdinal") // the ordinal is the encoding
     public static void encode(Value value, long version, ByteBuffer into) {
         String contentType = value.contentType();
         Chunks chunks = value.chunks();
@@ -64,7 +64,7 @@ public final class ValueCodec {
                 | (contentType == null ? 0 : CONTENT_TYPE)
                 | (chunks == null ? 0 : CHUNKS)
                 | (value.isConditional() ? CONDITIONAL : 0)
-                | (value.type() == Type.STRING ? 0 : TYPE);
+                | (value.type() == Value.Type.STRING ? 0 : TYPE);
         into.put(FORMAT).put((byte) flags);
         putTime(into, value.written());
         if (version != 0) {
@@ -76,7 +76,7 @@ public final class ValueCodec {
         if (contentType != null) {
             into.put((byte) contentType.length()).put(contentType.getBytes(StandardCharsets.US_ASCII));
         }
-        if (value.type() != Type.STRING) {
+        if (value.type() != Value.Type.STRING) {
             into.put((byte) value.type().ordinal());
         }
         if (chunks == null) {
@@ -105,7 +105,7 @@ public final class ValueCodec {
         long kept = (flags & VERSION) == 0 ? version : stored.getLong();
         long expiry = (flags & EXPIRY) == 0 ? Value.NEVER : time(stored);
         String contentType = (flags & CONTENT_TYPE) == 0 ? null : contentType(stored);
-        Type type = (flags & TYPE) == 0 ? Type.STRING : type(stored);
+        Value.Type type = (flags & TYPE) == 0 ? Value.Type.STRING : type(stored);
         Value value;
         if ((flags & CHUNKS) != 0) {
             value = Value.of(new Chunks(stored.getLong(), stored.getLong()), contentType, written, expiry, kept);
@@ -120,7 +120,7 @@ public final class ValueCodec {
         return value;
     }
 
-    private static Type type(ByteBuffer stored) {
+    private static Value.Type type(ByteBuffer stored) {
         int number = stored.get();
         if (number <= 0 || number >= TYPES.length) {
             throw new ServiceException(

@@ -90,10 +90,11 @@ public final class FeedPosition {
     }
 
     /** Whether this position covers all changes of another position in the same data. */
+    @SuppressWarnings("ReferenceEquality") // only a shortcut
     public boolean isAtLeast(FeedPosition other) {
         return this == other
-                || Arrays.stream(from).allMatch(slot -> isAtLeast(other, slot))
-                        && Arrays.stream(other.from).allMatch(slot -> isAtLeast(other, slot));
+                || (Arrays.stream(from).allMatch(slot -> isAtLeast(other, slot))
+                        && Arrays.stream(other.from).allMatch(slot -> isAtLeast(other, slot)));
     }
 
     private boolean isAtLeast(FeedPosition other, int slot) {
@@ -197,7 +198,7 @@ public final class FeedPosition {
             byte form = bytes.get();
             long found = bytes.getLong();
             position = form == SIMPLE ? of(found, bytes.getLong()) : ranges(found, bytes);
-            if (form != SIMPLE && form != RANGES || bytes.hasRemaining() || !position.isValid()) {
+            if ((form != SIMPLE && form != RANGES) || bytes.hasRemaining() || !position.isValid()) {
                 throw invalidCursor(text);
             }
         } catch (BufferUnderflowException e) {

@@ -40,7 +40,7 @@ public record KeyChange(
 
     /** The approximate memory cost in bytes. */
     public long bytes() {
-        return OVERHEAD + key.stored().length;
+        return (long) OVERHEAD + key.stored().length;
     }
 
     /** Returns the change without the bytes of its oversized value. */

@@ -19,6 +19,7 @@ public final class ReaderCache<R> {
 
     private static final long IDLE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Idle<R>(byte[] prefix, long place, R reader, long since) {}
 
     private final ArrayDeque<Idle<R>> idle = new ArrayDeque<>();

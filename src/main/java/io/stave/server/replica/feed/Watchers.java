@@ -181,6 +181,7 @@ public final class Watchers {
     }
 
     /** Responds from memory, parks the request, or reads from the source. */
+    @SuppressWarnings("ByteBufferBackingArray") // a prefix wraps a whole array
     private void serve(Waiting one) {
         if (one.answer.isDone() || serveFromMemory(one)) {
             return;

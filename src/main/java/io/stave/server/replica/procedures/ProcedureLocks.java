@@ -151,7 +151,7 @@ public final class ProcedureLocks {
         for (NamespacedKey key : turn.keys) {
             KeyQueue line = line(key);
             boolean isOwn = line.owner != null && line.owner.first == earlier.first;
-            if (!line.waiting.isEmpty() || !isOwn && !line.isFree(turn.hasAlone(key))) {
+            if (!line.waiting.isEmpty() || (!isOwn && !line.isFree(turn.hasAlone(key)))) {
                 return null;
             }
         }

@@ -282,6 +282,7 @@ class ParsersTest {
         String octets = "application/octet-stream";
         assertEquals(ResponseFormat.JSON, ResponseFormat.of(null));
         assertEquals(ResponseFormat.JSON, ResponseFormat.of("*/*"));
+        assertEquals(ResponseFormat.JSON, ResponseFormat.of(";"));
         assertEquals(ResponseFormat.JSON, ResponseFormat.of("application/json, text/plain, */*"));
         assertEquals(ResponseFormat.JSON, ResponseFormat.of(octets + ";q=0"));
         assertEquals(ResponseFormat.JSON, ResponseFormat.of(octets + "; q=0.5, application/json"));

@@ -130,7 +130,7 @@ public final class BaseLibrary {
                 globals,
                 "rawequal",
                 (run, with) -> LuaFunction.values(with.any(1) == with.any(2)
-                        || !(with.any(1) instanceof LuaTable) && Operators.areEqual(run, with.any(1), with.any(2))));
+                        || (!(with.any(1) instanceof LuaTable) && Operators.areEqual(run, with.any(1), with.any(2)))));
         LuaFunction.add(globals, "getmetatable", (run, with) -> {
             LuaTable found = with.any(1) instanceof LuaTable table
                     ? table.metatable()

@@ -40,7 +40,7 @@ final class JsonReader {
 
     /** Skips whitespace and returns the next character without consuming it, or -1 at the end. */
     private int peek() {
-        while (at < text.length() && (text.at(at) == ' ' || text.at(at) >= '\t' && text.at(at) <= '\r')) {
+        while (at < text.length() && (text.at(at) == ' ' || (text.at(at) >= '\t' && text.at(at) <= '\r'))) {
             at++;
         }
         return at < text.length() ? text.at(at) : -1;
@@ -121,7 +121,7 @@ final class JsonReader {
                     default -> LuaNumbers.parse(written);
                 };
         boolean isStrict = written.matches("-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][+-]?[0-9]+)?");
-        if (number == null || !isStrict && !options.readsInvalid) {
+        if (number == null || (!isStrict && !options.readsInvalid)) {
             return null;
         }
         at = end;

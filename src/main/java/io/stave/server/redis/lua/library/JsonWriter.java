@@ -121,7 +121,7 @@ final class JsonWriter {
             if (place >= 0) {
                 out.write('\\');
                 out.write(ESCAPE_LETTERS.charAt(place));
-            } else if (one >= 0 && one < ' ' || one == 0x7F) {
+            } else if ((one >= 0 && one < ' ') || one == 0x7F) {
                 out.writeBytes(String.format("\\u%04x", one).getBytes(StandardCharsets.US_ASCII));
             } else {
                 out.write(one);

@@ -272,7 +272,7 @@ final class LuaPattern {
     }
 
     private static boolean isOfClass(int c, int name) {
-        boolean isLetter = c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z';
+        boolean isLetter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
         boolean isDigit = LuaNumbers.isDigit(c);
         boolean is;
         switch (name | 0x20) {
@@ -281,16 +281,16 @@ final class LuaPattern {
             case 'd' -> is = isDigit;
             case 'l' -> is = c >= 'a' && c <= 'z';
             case 'p' -> is = c > ' ' && c < 0x7F && !isLetter && !isDigit;
-            case 's' -> is = c == ' ' || c >= '\t' && c <= '\r';
+            case 's' -> is = c == ' ' || (c >= '\t' && c <= '\r');
             case 'u' -> is = c >= 'A' && c <= 'Z';
             case 'w' -> is = isLetter || isDigit;
-            case 'x' -> is = isDigit || (c | 0x20) >= 'a' && (c | 0x20) <= 'f';
+            case 'x' -> is = isDigit || ((c | 0x20) >= 'a' && (c | 0x20) <= 'f');
             case 'z' -> is = c == 0;
             default -> {
                 return name == c;
             }
         }
-        boolean isName = name >= 'a' && name <= 'z' || name >= 'A' && name <= 'Z';
+        boolean isName = (name >= 'a' && name <= 'z') || (name >= 'A' && name <= 'Z');
         return isName ? is == ((name & 0x20) != 0) : name == c;
     }
 

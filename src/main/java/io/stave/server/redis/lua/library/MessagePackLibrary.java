@@ -45,7 +45,7 @@ final class MessagePackLibrary {
     private static void number(int kind, long number, int size, ByteArrayOutputStream out) {
         out.write(kind);
         for (int i = size - 1; i >= 0; i--) {
-            out.write((int) (number >>> Byte.SIZE * i));
+            out.write((int) (number >>> (Byte.SIZE * i)));
         }
     }
 
@@ -63,8 +63,8 @@ final class MessagePackLibrary {
             }
             run.build(2L * length);
             out.writeBytes(text.bytes());
-        } else if (value instanceof Boolean) {
-            out.write((Boolean) value ? 0xC3 : 0xC2);
+        } else if (value instanceof Boolean flag) {
+            out.write(flag ? 0xC3 : 0xC2);
         } else if (value instanceof Double number) {
             write(number, out);
         } else if (value instanceof LuaTable table && depth < MAX_DEPTH) {
@@ -202,7 +202,7 @@ final class MessagePackLibrary {
                 case 0xC3 -> true;
                 case 0xCA -> (double) Float.intBitsToFloat((int) number(4));
                 case 0xCB -> Double.longBitsToDouble(number(8));
-                case 0xCC, 0xCD, 0xCE -> (double) number(1 << kind - 0xCC);
+                case 0xCC, 0xCD, 0xCE -> (double) number(1 << (kind - 0xCC));
                 case 0xCF -> unsigned(number(8));
                 case 0xD0 -> (double) (byte) number(1);
                 case 0xD1 -> (double) (short) number(2);

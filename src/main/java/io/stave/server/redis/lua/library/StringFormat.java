@@ -114,7 +114,7 @@ final class StringFormat {
 
     private byte[] decimal(int conversion, double number) {
         int digits = precision < 0 ? 6 : precision;
-        boolean isNegative = number < 0 || number == 0 && 1 / number < 0;
+        boolean isNegative = number < 0 || (number == 0 && 1 / number < 0);
         double positive = Math.abs(number);
         String text =
                 switch (conversion) {

@@ -37,7 +37,7 @@ final class StructLibrary {
             while (parts.hasNext()) {
                 int kind = parts.format.at(parts.at++);
                 int length = parts.size(kind);
-                if (kind == 's' || kind == 'c' && length == 0) {
+                if (kind == 's' || (kind == 'c' && length == 0)) {
                     throw with.badArgument(1, kind == 's' ? "variable-length format" : "variable-size format");
                 }
                 size += parts.padding(size, kind, length) + length;
@@ -152,7 +152,7 @@ final class StructLibrary {
     private void write(long number, int size, ByteArrayOutputStream out) {
         for (int i = 0; i < size; i++) {
             int place = isBigEndian ? size - 1 - i : i;
-            out.write(place < Long.BYTES ? (int) (number >>> Byte.SIZE * place) : 0);
+            out.write(place < Long.BYTES ? (int) (number >>> (Byte.SIZE * place)) : 0);
         }
     }
 
@@ -213,7 +213,7 @@ final class StructLibrary {
     private long read(LuaString data, int place, int size, boolean isSigned) {
         long number = 0;
         for (int i = 0; i < Math.min(size, Long.BYTES); i++) {
-            number |= (long) data.at(isBigEndian ? place + size - 1 - i : place + i) << Byte.SIZE * i;
+            number |= (long) data.at(isBigEndian ? place + size - 1 - i : place + i) << (Byte.SIZE * i);
         }
         int unused = Long.SIZE - Byte.SIZE * size;
         return isSigned && unused > 0 ? number << unused >> unused : number;

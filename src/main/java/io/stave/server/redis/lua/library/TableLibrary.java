@@ -136,14 +136,14 @@ final class TableLibrary {
         if (end - first < 2) {
             return;
         }
-        int middle = first + end >>> 1;
+        int middle = (first + end) >>> 1;
         sort(run, to, from, first, middle, less);
         sort(run, to, from, middle, end, less);
         int left = first;
         int right = middle;
         for (int i = first; i < end; i++) {
             run.step();
-            boolean takesRight = left == middle || right < end && isLess(run, from[right], from[left], less);
+            boolean takesRight = left == middle || (right < end && isLess(run, from[right], from[left], less));
             to[i] = takesRight ? from[right++] : from[left++];
         }
     }
