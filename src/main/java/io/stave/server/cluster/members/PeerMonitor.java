@@ -9,6 +9,7 @@ import io.stave.server.cluster.members.StateProtocol.StateRequest;
 import io.stave.server.cluster.members.StateProtocol.StateResponse;
 import io.stave.server.cluster.node.MemoryExchange;
 import io.stave.server.cluster.node.NodeDirectory;
+import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.node.PeerMemory;
 import io.stave.server.cluster.node.StartHistory;
 import io.stave.server.cluster.route.LocalShard;
@@ -115,8 +116,8 @@ public final class PeerMonitor implements AutoCloseable {
         return new StateResponse(localReport(), memory.messageFor(name));
     }
 
-    private String refusal(NodeReport said) {
-        return context.node().forms().refusal(said.state().release(), said.forms());
+    private String refusal(NodeReport reported) {
+        return context.node().forms().refusal(reported.state().release(), reported.forms());
     }
 
     /** A refused node must not learn who the leader is, or it would forward requests. */
@@ -160,6 +161,9 @@ public final class PeerMonitor implements AutoCloseable {
         member.stepDownIfStalled();
         List<PeerId> all = member.members();
         peers.keySet().retainAll(all);
+        if (member.hasLeader()) { // otherwise the member list may be stale
+            memory.retainMembers(NodeFile.names(all), System.nanoTime());
+        }
         pollers.values().removeIf(asked -> System.nanoTime() - asked > POLLER_TTL_NANOS);
         voters = member.voters();
         for (PeerId peer : all) {
@@ -225,13 +229,13 @@ public final class PeerMonitor implements AutoCloseable {
     }
 
     /** A member that lacks the agreed feature version cannot read the log, and counts as down. */
-    private boolean accepts(PeerId peer, PeerState known, NodeReport said) {
-        String refusal = refusal(said);
+    private boolean accepts(PeerId peer, PeerState known, NodeReport reported) {
+        String refusal = refusal(reported);
         network.refusals().set(peer.getEndpoint(), refusal);
         if (!refusal.isEmpty() && known.refused == null) {
             LOG.log(Level.WARNING, peer.getEndpoint() + " " + refusal);
         }
-        known.refused = refusal.isEmpty() ? null : said;
+        known.refused = refusal.isEmpty() ? null : reported;
         return refusal.isEmpty();
     }
 
@@ -239,12 +243,12 @@ public final class PeerMonitor implements AutoCloseable {
      * Compares what this node and a peer remember of each other. Afterwards they exchange votes, unless this node turns
      * out to have lost state, in which case it stops participating.
      */
-    private void compareMemories(String name, MemoryExchange said) {
+    private void compareMemories(String name, MemoryExchange reported) {
         PeerId peer = PeerId.parsePeer(name);
         if (peer == null) {
             return; // The request was anonymous.
         }
-        String forgotten = memory.receive(name, said);
+        String forgotten = memory.receive(name, reported);
         if (forgotten.isEmpty()) {
             network.introduced(peer.getEndpoint());
         } else if (!supervisor.isStopped()) {
@@ -276,16 +280,16 @@ public final class PeerMonitor implements AutoCloseable {
         return cause != null;
     }
 
-    private void onReport(PeerId peer, PeerState known, NodeReport said, long tookMillis) {
+    private void onReport(PeerId peer, PeerState known, NodeReport reported, long tookMillis) {
         RaftMember here = supervisor.member();
-        known.entriesAhead = said.state().applied() - here.applied();
-        known.millisAhead = said.time() - here.replica().time();
-        known.report = said;
+        known.entriesAhead = reported.state().applied() - here.applied();
+        known.millisAhead = reported.time() - here.replica().time();
+        known.report = reported;
         known.respondedAt = System.nanoTime();
-        context.node().clock().recordSample(peer, said.clock(), tookMillis);
-        if (said.state().leads()) {
-            context.leadership().onLeaderElected(peer, said.state().term());
-            context.onLeaderTime(peer, said.logTime());
+        context.node().clock().recordSample(peer, reported.clock(), tookMillis);
+        if (reported.state().leads()) {
+            context.leadership().onLeaderElected(peer, reported.state().term());
+            context.onLeaderTime(peer, reported.logTime());
         }
         for (ShardState replica : known.replicas()) {
             LocalShard own = replica.leads() ? shards.local(replica.number()) : null;
@@ -341,9 +345,9 @@ public final class PeerMonitor implements AutoCloseable {
         NodeReport here = own;
         reports.put(self, here == null ? localReport() : here);
         peers.forEach((peer, known) -> {
-            NodeReport said = known.report;
-            if (said != null) {
-                reports.put(peer, said);
+            NodeReport reported = known.report;
+            if (reported != null) {
+                reports.put(peer, reported);
             }
         });
         return reports;
@@ -389,8 +393,8 @@ public final class PeerMonitor implements AutoCloseable {
     /** A member's report; null if it does not respond, or another node has taken its address. */
     public @Nullable NodeReport reportOf(PeerId member) {
         PeerState known = peers.get(member);
-        NodeReport said = known == null || !known.responds() ? null : known.report;
-        return said != null && said.isFrom(member) ? said : null;
+        NodeReport reported = known == null || !known.responds() ? null : known.report;
+        return reported != null && reported.isFrom(member) ? reported : null;
     }
 
     /** The number of members as of the last tick. Avoids JRaft, which may be busy with an election. */

@@ -26,6 +26,8 @@ public final class PeerMemory {
     /** How often log positions are saved. A peer's restart is saved at once. */
     private static final long SAVE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    private static final long FORGET_AFTER_NANOS = TimeUnit.HOURS.toNanos(1);
+
     /**
      * The log position of one local replica.
      *
@@ -61,6 +63,7 @@ public final class PeerMemory {
 
     // Guarded by this.
     private final Map<String, Known> nodes = new TreeMap<>();
+    private final Map<String, Long> absentSince = new HashMap<>();
     private long lastSaved = System.nanoTime();
 
     /**
@@ -119,19 +122,19 @@ public final class PeerMemory {
      *
      * @return the same as {@link #detectLostState}
      */
-    public String receive(String name, MemoryExchange said) {
-        if (said.sender() != null) {
-            remember(name, said.sender());
+    public String receive(String name, MemoryExchange exchange) {
+        if (exchange.sender() != null) {
+            remember(name, exchange.sender());
         }
-        return detectLostState(name, said);
+        return detectLostState(name, exchange);
     }
 
     /** Describes the state that this node has lost, according to a peer's memory; empty if none. */
-    public String detectLostState(String name, MemoryExchange said) {
-        if (!said.receiverName().equals(self)) {
+    public String detectLostState(String name, MemoryExchange exchange) {
+        if (!exchange.receiverName().equals(self)) {
             return "";
         }
-        Known remembered = said.receiver();
+        Known remembered = exchange.receiver();
         if (run.isMissing(remembered.run)) {
             return "its directory is an older copy: " + name
                     + " remembers a start of this node that the directory has no record of";
@@ -147,10 +150,11 @@ public final class PeerMemory {
         return "";
     }
 
-    private synchronized void remember(String name, Known said) {
+    private synchronized void remember(String name, Known exchange) {
         Known before = nodes.getOrDefault(name, Known.NOTHING);
-        Known now = before.with(said);
+        Known now = before.with(exchange);
         nodes.put(name, now);
+        absentSince.remove(name);
         if (!now.run.equals(before.run)
                 || (!now.equals(before) && System.nanoTime() - lastSaved > SAVE_INTERVAL_NANOS)) {
             StringBuilder lines = new StringBuilder();
@@ -167,8 +171,18 @@ public final class PeerMemory {
         }
     }
 
-    /** Forgets the nodes that are no longer members. */
-    synchronized void retainMembers(Collection<String> members) {
-        nodes.keySet().retainAll(members);
+    /**
+     * Forgets the nodes that have been neither members nor heard from for an hour. Every join creates a new id, so the
+     * file would otherwise grow forever. The delay protects nodes that this one does not know as members yet, and those
+     * that leave the group briefly to change their role. The file shrinks when it is next saved.
+     *
+     * @param now the monotonic time in nanoseconds
+     */
+    public synchronized void retainMembers(Collection<String> members, long now) {
+        absentSince.keySet().removeAll(members);
+        nodes.keySet()
+                .removeIf(name -> !members.contains(name)
+                        && now - absentSince.computeIfAbsent(name, unused -> now) >= FORGET_AFTER_NANOS);
+        absentSince.keySet().retainAll(nodes.keySet());
     }
 }
