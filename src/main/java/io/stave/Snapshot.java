@@ -283,12 +283,14 @@ public interface Snapshot extends AutoCloseable {
          * @throws IllegalArgumentException if the text is malformed
          */
         public static Position parse(String text) {
-            Matcher form = FORM.matcher(text);
-            if (!form.matches()) {
+            Matcher matcher = FORM.matcher(text);
+            if (!matcher.matches()) {
                 throw new IllegalArgumentException("not a snapshot position (expected three numbers): " + text);
             }
             return new Position(
-                    Long.parseLong(form.group(1)), Long.parseLong(form.group(2)), Long.parseLong(form.group(3)));
+                    Long.parseLong(matcher.group(1)),
+                    Long.parseLong(matcher.group(2)),
+                    Long.parseLong(matcher.group(3)));
         }
 
         /** {@return the three components in decimal, separated by {@code -}} This format is stable across releases. */

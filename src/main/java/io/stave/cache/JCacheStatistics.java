@@ -36,10 +36,10 @@ final class JCacheStatistics implements CacheStatisticsMXBean {
         }
     }
 
-    private static float average(OperationStats... figures) {
+    private static float average(OperationStats... stats) {
         long count = 0;
         long nanos = 0;
-        for (OperationStats figure : figures) {
+        for (OperationStats figure : stats) {
             count += figure.count.sum();
             nanos += figure.nanos.sum();
         }

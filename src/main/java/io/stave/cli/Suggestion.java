@@ -68,11 +68,11 @@ public final class Suggestion {
 
     private static List<String> nearest(String typed, Collection<String> names) {
         String nearest = "";
-        int least = typed.replace("-", "").length() / 2 + 1;
+        int min = typed.replace("-", "").length() / 2 + 1;
         for (String name : names) {
             int distance = distance(typed, name);
-            if (distance < least) {
-                least = distance;
+            if (distance < min) {
+                min = distance;
                 nearest = name;
             }
         }
@@ -94,13 +94,13 @@ public final class Suggestion {
                     continue;
                 }
                 int changed = from.charAt(i - 1) == to.charAt(j - 1) ? 0 : 1;
-                int least = Math.min(distance[i - 1][j], distance[i][j - 1]) + 1;
-                least = Math.min(least, distance[i - 1][j - 1] + changed);
+                int min = Math.min(distance[i - 1][j], distance[i][j - 1]) + 1;
+                min = Math.min(min, distance[i - 1][j - 1] + changed);
                 boolean swapped = i > 1
                         && j > 1
                         && from.charAt(i - 1) == to.charAt(j - 2)
                         && from.charAt(i - 2) == to.charAt(j - 1);
-                distance[i][j] = swapped ? Math.min(least, distance[i - 2][j - 2] + 1) : least;
+                distance[i][j] = swapped ? Math.min(min, distance[i - 2][j - 2] + 1) : min;
             }
         }
         return distance[from.length()][to.length()];

@@ -30,9 +30,9 @@ final class MeterList {
     private final Tags tags;
     private final List<Meter> meters = new ArrayList<>();
 
-    MeterList(MeterRegistry registry, StatsCache figures, Tags tags) {
+    MeterList(MeterRegistry registry, StatsCache cache, Tags tags) {
         this.registry = registry;
-        this.statsCache = figures;
+        this.statsCache = cache;
         this.tags = tags;
     }
 
@@ -152,8 +152,8 @@ final class MeterList {
         };
     }
 
-    private static double lastKnown(StatsCache figures, ToDoubleFunction<Stats> value) {
-        Stats stats = figures.get().stats();
+    private static double lastKnown(StatsCache cache, ToDoubleFunction<Stats> value) {
+        Stats stats = cache.get().stats();
         return stats == null ? 0 : value.applyAsDouble(stats);
     }
 }

@@ -131,8 +131,8 @@ enum NemesisFault {
      * log, because readiness also depends on other faults.
      */
     FLAKY_DISK(2) {
-        private static final String OUT = "takes no part in the cluster for now";
-        private static final String BACK = "takes part in the cluster again";
+        private static final String OUT = "has temporarily stopped participating in the cluster";
+        private static final String BACK = "is participating in the cluster again";
 
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {

@@ -17,13 +17,13 @@ public final class Durations {
      * @throws IllegalArgumentException if it is malformed or zero
      */
     public static Duration parse(String text) {
-        Matcher form = SYNTAX.matcher(text);
-        if (!form.matches()) {
+        Matcher matcher = SYNTAX.matcher(text);
+        if (!matcher.matches()) {
             throw new IllegalArgumentException("not a duration like 500ms, 90s, 15m, 12h or 7d: " + text);
         }
-        long count = Long.parseLong(form.group(1));
+        long count = Long.parseLong(matcher.group(1));
         Duration duration =
-                switch (form.group(2)) {
+                switch (matcher.group(2)) {
                     case "ms" -> Duration.ofMillis(count);
                     case "s" -> Duration.ofSeconds(count);
                     case "m" -> Duration.ofMinutes(count);

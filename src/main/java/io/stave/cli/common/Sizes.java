@@ -20,14 +20,14 @@ public final class Sizes {
      * @throws IllegalArgumentException if it is malformed or overflows a {@code long}
      */
     public static long parse(String text) {
-        Matcher form = SYNTAX.matcher(text.strip().toUpperCase(Locale.ROOT));
-        if (!form.matches()) {
+        Matcher matcher = SYNTAX.matcher(text.strip().toUpperCase(Locale.ROOT));
+        if (!matcher.matches()) {
             throw new IllegalArgumentException("not a size like 500M or 10G: " + text);
         }
-        String unit = form.group(3) == null ? " " : form.group(3);
-        String fraction = form.group(2) == null ? "" : form.group(2);
-        BigDecimal bytes =
-                new BigDecimal(form.group(1) + fraction).multiply(BigDecimal.valueOf(1L << (10 * UNITS.indexOf(unit))));
+        String unit = matcher.group(3) == null ? " " : matcher.group(3);
+        String fraction = matcher.group(2) == null ? "" : matcher.group(2);
+        BigDecimal bytes = new BigDecimal(matcher.group(1) + fraction)
+                .multiply(BigDecimal.valueOf(1L << (10 * UNITS.indexOf(unit))));
         if (bytes.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
             throw new IllegalArgumentException("size must be less than 8E: " + text);
         }

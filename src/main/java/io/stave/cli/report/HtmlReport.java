@@ -258,7 +258,7 @@ final class HtmlReport {
         if (spans.isEmpty()) {
             return;
         }
-        long most = spans.stream().mapToLong(StoreFindings.Span::count).max().orElse(1);
+        long max = spans.stream().mapToLong(StoreFindings.Span::count).max().orElse(1);
         page.raw("<section class=\"card\">")
                 .element("h2", title)
                 .raw("<table><thead><tr><th></th><th></th><th class=\"n\">entries</th><th class=\"n\">bytes</th></tr>")
@@ -266,7 +266,7 @@ final class HtmlReport {
         for (StoreFindings.Span span : spans) {
             String count = Units.count(span.count());
             String tip = count + (span.count() == 1 ? " entry" : " entries");
-            page.row(span.name(), Html.part("live", span.count(), most, tip), count, Units.bytes(span.bytes()));
+            page.row(span.name(), Html.part("live", span.count(), max, tip), count, Units.bytes(span.bytes()));
         }
         page.raw("</tbody></table></section>");
     }
@@ -299,10 +299,10 @@ final class HtmlReport {
         page.raw("<table><tbody>");
         for (StoreFindings.Phase phase : phases) {
             long micros = Math.round(phase.millis() * 1000);
-            long most = Math.max(1, Math.round(longest * 1000));
+            long max = Math.max(1, Math.round(longest * 1000));
             page.row(
                     phase.name(),
-                    Html.part("live", micros, most, Units.bytes(phase.bytes())),
+                    Html.part("live", micros, max, Units.bytes(phase.bytes())),
                     Units.duration(Duration.ofNanos(Math.round(phase.millis() * 1e6))));
         }
         page.raw("</tbody></table>");

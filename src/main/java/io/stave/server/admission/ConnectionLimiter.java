@@ -90,25 +90,25 @@ public final class ConnectionLimiter {
      * Call after the store is open and before accepting connections.
      */
     public void fitToResources() {
-        long most = MemoryBudget.maxConnections();
+        long max = MemoryBudget.maxConnections();
         String why = "a heap of " + (HeapBudget.heap() >> 20) + " MiB is too small for more; raise -Xmx";
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
             long handles = system.getMaxFileDescriptorCount();
             long open = system.getOpenFileDescriptorCount();
             spare = spare(handles);
             long each = maxConnections(handles, open);
-            if (each < most) {
-                most = each;
+            if (each < max) {
+                max = each;
                 why = "this process may open " + handles + " files and has " + open + " open before any connection; "
                         + "raise 'ulimit -n', or LimitNOFILE of a systemd unit";
             }
         }
-        if (most < limit) {
+        if (max < limit) {
             LOG.log(
                     limit == DEFAULT_LIMIT ? Level.INFO : Level.WARNING, // the operator did not set this limit
-                    "limiting each protocol to " + most + " connections instead of the " + limit
+                    "limiting each protocol to " + max + " connections instead of the " + limit
                             + " that --max-connections allows: " + why);
-            limit = (int) most;
+            limit = (int) max;
         }
     }
 

@@ -57,7 +57,7 @@ public final class MemoryGuard implements Runnable {
 
     /** Encoded in advance, so that writing it allocates nothing. */
     private static final byte[] EXIT_MESSAGE =
-            "stave: there is no memory left to continue; restart with a larger heap, such as -Xmx1g\n".getBytes(UTF_8);
+            "stave: out of memory, halting; restart with a larger heap, such as -Xmx1g\n".getBytes(UTF_8);
 
     private static final FileOutputStream ERRORS = new FileOutputStream(FileDescriptor.err);
 
@@ -139,8 +139,8 @@ public final class MemoryGuard implements Runnable {
             int count = closer.getAsInt();
             LOG.log(
                     Level.WARNING,
-                    "the memory was nearly used up, and " + (count == 0 ? "no" : count)
-                            + " connections were closed; a larger heap, such as -Xmx1g, allows more");
+                    "the heap was nearly full, so " + (count == 0 ? "no" : count)
+                            + " connections were closed; consider a larger heap, such as -Xmx1g");
         } catch (OutOfMemoryError e) {
             isFull = true; // retry on the next check
         }

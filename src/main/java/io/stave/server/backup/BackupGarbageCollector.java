@@ -58,7 +58,7 @@ final class BackupGarbageCollector {
         if (!damaged.isEmpty()) {
             LOG.log(
                     Level.WARNING,
-                    "no files are deleted from " + target + " while it holds these damaged backups: "
+                    "not deleting unused files from " + target + " while it holds these damaged backups: "
                             + String.join(", ", damaged));
             return;
         }
@@ -96,7 +96,7 @@ final class BackupGarbageCollector {
             target.clean();
         } catch (BackupException e) {
             // Not all servers support this and not all credentials allow it. The leftovers only cost space.
-            LOG.log(Level.DEBUG, "incomplete uploads were not cleaned up", e);
+            LOG.log(Level.DEBUG, "cannot clean up incomplete uploads", e);
         }
     }
 

@@ -91,7 +91,7 @@ public final class BackupScheduler implements AutoCloseable {
             String now = watchdog.describeOverdue();
             if (stalledOperation.isEmpty() && !now.isEmpty()) {
                 long unused = failures.incrementAndGet();
-                LOG.log(Level.WARNING, "the backup makes no progress: " + now);
+                LOG.log(Level.WARNING, "the backup is making no progress: " + now);
             }
             stalledOperation = now;
         }
@@ -123,7 +123,7 @@ public final class BackupScheduler implements AutoCloseable {
                 failure = e instanceof Error || e.getMessage() == null ? e.toString() : e.getMessage();
                 pause = shorter(retry, plan.every());
                 retry = shorter(retry.multipliedBy(2), MAX_BACKOFF);
-                LOG.log(Level.WARNING, "no backup was made, trying again in " + pause.toSeconds() + " s: " + failure);
+                LOG.log(Level.WARNING, "backup failed, retrying in " + pause.toSeconds() + " s: " + failure);
             }
             boolean unused = pause(longer(pause, MIN_DELAY));
         }
@@ -205,7 +205,7 @@ public final class BackupScheduler implements AutoCloseable {
 
     private void logCleanupFailure(BackupException e) {
         if (closing.getCount() > 0) {
-            LOG.log(Level.WARNING, "old backups were not deleted, trying again with the next one: " + e.getMessage());
+            LOG.log(Level.WARNING, "cannot delete old backups, will retry after the next backup: " + e.getMessage());
         }
     }
 
@@ -240,10 +240,10 @@ public final class BackupScheduler implements AutoCloseable {
         String last = time == null ? "there is no backup yet" : "the newest backup is from " + time;
         String unanswered = stalledOperation;
         if (!unanswered.isEmpty()) {
-            return "the backup makes no progress, and " + last + ": " + unanswered;
+            return "the backup is making no progress, and " + last + ": " + unanswered;
         }
         if (!failure.isEmpty()) {
-            return "backups fail, and " + last + ": " + failure;
+            return "backups are failing, and " + last + ": " + failure;
         }
         Duration age = Duration.between(time == null ? started : time, Instant.now());
         boolean late = age.compareTo(plan.every().multipliedBy(2).plus(MIN_TAKEOVER_DELAY)) > 0;

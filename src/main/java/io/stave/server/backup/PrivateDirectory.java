@@ -28,7 +28,7 @@ public final class PrivateDirectory {
     public static Path create(Path directory) throws IOException {
         Path above = directory.toAbsolutePath();
         while (!Files.exists(above)) {
-            above = Objects.requireNonNull(above.getParent(), "the root is always there");
+            above = Objects.requireNonNull(above.getParent(), "the file system root must exist");
         }
         if (!above.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             return DurableFiles.createDirectories(directory);

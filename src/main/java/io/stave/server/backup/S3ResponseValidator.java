@@ -70,8 +70,8 @@ final class S3ResponseValidator implements ExecutionInterceptor {
         }
 
         @Override
-        public int read(byte[] to, int offset, int most) throws IOException {
-            int count = in.read(to, offset, most);
+        public int read(byte[] to, int offset, int max) throws IOException {
+            int count = in.read(to, offset, max);
             if (count < 0 && left > 0) {
                 throw new EOFException("the connection was closed in the middle of a response");
             }

@@ -344,10 +344,10 @@ final class S3Target implements BackupTarget {
         String code = e.awsErrorDetails() == null
                 ? ""
                 : String.valueOf(e.awsErrorDetails().errorCode());
-        String said = " (" + e.statusCode() + (code.isEmpty() || code.equals("null") ? "" : " " + code) + ")";
+        String reported = " (" + e.statusCode() + (code.isEmpty() || code.equals("null") ? "" : " " + code) + ")";
         String kind = code.toLowerCase(Locale.ROOT);
         if (kind.contains("full") || kind.contains("quota") || e.statusCode() == 507) {
-            return new BackupException(Reason.FULL, this + " has no space left" + said, e);
+            return new BackupException(Reason.FULL, this + " has no space left" + reported, e);
         }
         if (kind.equals("nosuchbucket")) {
             return new BackupException(
@@ -368,13 +368,13 @@ final class S3Target implements BackupTarget {
         if (e.isClockSkewException()) {
             return new BackupException(
                     Reason.REFUSED,
-                    this + " refuses the request" + said + ": this machine's clock or the server's is wrong",
+                    this + " refuses the request" + reported + ": this machine's clock or the server's is wrong",
                     e);
         }
         if (e.statusCode() == 401 || e.statusCode() == 403) {
             return new BackupException(
                     Reason.REFUSED,
-                    this + " refuses the request" + said
+                    this + " refuses the request" + reported
                             + ": the credentials are wrong, or lack permission. They must be allowed to list, get, put and delete objects",
                     e);
         }
@@ -382,7 +382,7 @@ final class S3Target implements BackupTarget {
                 e.awsErrorDetails() == null ? "" : ": " + e.awsErrorDetails().errorMessage();
         return new BackupException(
                 e.statusCode() < 500 ? Reason.REFUSED : Reason.UNREACHABLE,
-                this + (e.statusCode() < 500 ? " refuses the request" : " keeps failing") + said + detail,
+                this + (e.statusCode() < 500 ? " refuses the request" : " keeps failing") + reported + detail,
                 e);
     }
 

@@ -77,7 +77,7 @@ final class TargetReader {
         try {
             target.put(Repository.DAMAGED + damaged.name().substring(Repository.FILES.length()), new byte[0]);
         } catch (BackupException e) {
-            LOG.log(Level.DEBUG, "a damaged file cannot be marked as such", e);
+            LOG.log(Level.DEBUG, "cannot mark a backup file as damaged", e);
         }
     }
 

@@ -117,9 +117,9 @@ final class TargetWatchdog {
             try (Request unused = request("reading", name, 0)) {
                 return new FilterInputStream(target.open(name, from)) {
                     @Override
-                    public int read(byte[] to, int offset, int most) throws IOException {
+                    public int read(byte[] to, int offset, int max) throws IOException {
                         try (Request unusedToo = request("reading", name, 0)) {
-                            return super.read(to, offset, most);
+                            return super.read(to, offset, max);
                         }
                     }
                 };

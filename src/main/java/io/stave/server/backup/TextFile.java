@@ -22,7 +22,7 @@ public final class TextFile {
     /** Reads a file, dropping any byte-order mark. */
     public static String read(Path file) throws IOException {
         byte[] bytes = bytes(file);
-        int first = bytes.length < 2 ? 0 : (bytes[0] & 0xff) << Byte.SIZE | (bytes[1] & 0xff);
+        int first = bytes.length < 2 ? 0 : ((bytes[0] & 0xff) << Byte.SIZE) | (bytes[1] & 0xff);
         Charset charset = first == 0xfeff
                 ? StandardCharsets.UTF_16BE
                 : first == 0xfffe ? StandardCharsets.UTF_16LE : StandardCharsets.UTF_8;

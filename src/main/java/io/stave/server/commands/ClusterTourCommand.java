@@ -81,23 +81,23 @@ public final class ClusterTourCommand implements Callable<Integer> {
         }
         try (ClusterClient cluster = new ClusterClient(first);
                 TourClients clients = new TourClients(nodes)) {
-            await("the cluster does not come up", () -> isHealthy(cluster));
+            await("the cluster did not start", () -> isHealthy(cluster));
 
             progress.step("eight clients write");
             clients.start();
-            await("nothing is written", () -> clients.acknowledged() >= WRITES);
+            await("the clients could not write", () -> clients.acknowledged() >= WRITES);
 
             int leads = leader(cluster);
             progress.step("the leader is killed, and the clients keep writing");
             nodes.get(leads).kill();
             clients.mark();
-            await("nothing is written after the leader's death", () -> clients.sinceMark() >= WRITES);
+            await("writes did not resume after the leader was killed", () -> clients.sinceMark() >= WRITES);
 
             progress.step("the killed node starts again, and catches up");
             nodes.set(leads, nodes.get(leads).restart());
-            await("the killed node does not come back", () -> isHealthy(cluster));
+            await("the killed node did not rejoin", () -> isHealthy(cluster));
             clients.stop();
-            await("the nodes do not catch up", () -> isHealthy(cluster));
+            await("the nodes did not catch up", () -> isHealthy(cluster));
 
             progress.step("every acknowledged write is checked on each node");
             return compare(clients, leads);

@@ -109,15 +109,15 @@ final class ConfigFile {
     }
 
     private Setting setting(String line) {
-        Matcher form = SETTING.matcher(line);
-        if (!form.matches()) {
+        Matcher matcher = SETTING.matcher(line);
+        if (!matcher.matches()) {
             throw syntaxError("expected a setting like 'http-port = 7379'");
         }
-        String name = normalize(form.group("name"));
+        String name = normalize(matcher.group("name"));
         if (!names.contains(name)) {
-            throw syntaxError("there is no option '" + form.group("name") + "'" + Suggestion.of(name, names));
+            throw syntaxError("there is no option '" + matcher.group("name") + "'" + Suggestion.of(name, names));
         }
-        String written = form.group("value");
+        String written = matcher.group("value");
         String value = value(written);
         if (name.equals("data") && value.isEmpty()) {
             throw syntaxError("the name of the directory is missing");

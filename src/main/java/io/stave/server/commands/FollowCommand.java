@@ -112,10 +112,10 @@ public final class FollowCommand implements Callable<Integer> {
         boolean wasComplete = false;
         long printed = System.nanoTime();
         while (!stopRequested.await(TICK_MILLIS, TimeUnit.MILLISECONDS)) {
-            Status figures = follower.status();
-            boolean isNews = figures.complete() && !wasComplete;
+            Status status = follower.status();
+            boolean isNews = status.complete() && !wasComplete;
             if (isNews || System.nanoTime() - printed >= pause.toNanos()) {
-                terminal.out().println(describe(figures));
+                terminal.out().println(describe(status));
                 terminal.out().flush();
                 wasComplete |= isNews;
                 printed = System.nanoTime();
@@ -123,13 +123,13 @@ public final class FollowCommand implements Callable<Integer> {
         }
     }
 
-    static String describe(Status figures) {
-        String lag = figures.lagMillis() < 0
+    static String describe(Status status) {
+        String lag = status.lagMillis() < 0
                 ? "not complete yet"
-                : "lag " + Units.duration(Duration.ofMillis(figures.lagMillis()));
-        String trouble = figures.trouble();
-        return lag + ", " + Units.counted(figures.copied(), "change") + " copied"
-                + (trouble == null ? "" : "; " + Text.safe(trouble));
+                : "lag " + Units.duration(Duration.ofMillis(status.lagMillis()));
+        String lastError = status.lastError();
+        return lag + ", " + Units.counted(status.copied(), "change") + " copied"
+                + (lastError == null ? "" : "; " + Text.safe(lastError));
     }
 
     private static void forget(Thread hook) {

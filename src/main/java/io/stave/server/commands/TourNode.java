@@ -52,15 +52,15 @@ final class TourNode {
                 .redirectError(ProcessBuilder.Redirect.appendTo(log(data).toFile()))
                 .start();
         // Keep the pipe open: the process would die on its next write.
-        BufferedReader said =
+        BufferedReader output =
                 new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
-        for (String line = said.readLine(); line != null; line = said.readLine()) {
+        for (String line = output.readLine(); line != null; line = output.readLine()) {
             Matcher url = URL.matcher(line);
             if (url.find()) {
                 return new TourNode(data, process, Integer.parseInt(url.group(1)));
             }
         }
-        throw new IllegalStateException("a node does not start: " + Files.readString(log(data)));
+        throw new IllegalStateException("a node failed to start: " + Files.readString(log(data)));
     }
 
     private static String absolute(String classPath) {

@@ -111,9 +111,9 @@ public final class HotKeys {
                 }
             }
         }
-        double least = all * MIN_SHARE;
+        double min = all * MIN_SHARE;
         return found.values().stream()
-                .filter(key -> key.perSecond >= least)
+                .filter(key -> key.perSecond >= min)
                 .sorted(Comparator.comparingDouble(HotKey::perSecond).reversed())
                 .limit(limit)
                 .toList();

@@ -46,7 +46,7 @@ public final class Follower implements AutoCloseable {
     /** Start of the last successful namespace listing in epoch milliseconds, or 0. */
     private volatile long lastDiscoveryMillis;
 
-    private volatile @Nullable String trouble;
+    private volatile @Nullable String lastError;
     private volatile @Nullable RuntimeException failure;
 
     /**
@@ -55,14 +55,14 @@ public final class Follower implements AutoCloseable {
      * @param lagMillis the maximum staleness; -1 until the first complete copy
      * @param complete whether it has caught up since it was opened
      * @param copied keys put or deleted since it was opened
-     * @param trouble why the last attempt to read the source or write the copy failed; null if it succeeded
+     * @param lastError why the last attempt to read the source or write the copy failed; null if it succeeded
      */
     public record Status(
             long lagMillis,
             boolean complete,
             int namespaces,
             long copied,
-            @Nullable String trouble) {}
+            @Nullable String lastError) {}
 
     Follower(SourceServer source, KeyValueService copy, boolean recopy) {
         this.source = source;
@@ -127,11 +127,11 @@ public final class Follower implements AutoCloseable {
         while (ended.getCount() > 0) {
             try {
                 step.run();
-                trouble = null;
+                lastError = null;
                 pause = MIN_BACKOFF_MILLIS;
             } catch (IOException | ServiceException e) {
                 check.connectionLost();
-                trouble = e instanceof IOException io ? ServerClient.reason(io) : e.getMessage();
+                lastError = e instanceof IOException io ? ServerClient.reason(io) : e.getMessage();
                 boolean unused = await(pause);
                 pause = Math.min(2 * pause, MAX_BACKOFF_MILLIS);
             } catch (RuntimeException e) {
@@ -198,7 +198,7 @@ public final class Follower implements AutoCloseable {
         }
         long now = System.currentTimeMillis();
         long lag = oldest == 0 ? -1 : Math.max(0, now - oldest);
-        return new Status(lag, complete, namespaces.size(), copied, trouble);
+        return new Status(lag, complete, namespaces.size(), copied, lastError);
     }
 
     /** Stops following and closes the copy. */

@@ -198,9 +198,9 @@ final class NamespaceCopy {
         } else {
             // Without a wait, the source responds immediately with everything it has.
             boolean isLate = System.currentTimeMillis() - aheadSince >= tuning.batchTimeoutMillis;
-            long most = ahead.isEmpty() ? isComplete ? waitMillis : 0 : isLate ? 0 : SHORT_WAIT_MILLIS;
-            most = lagging ? Math.max(most, SHORT_WAIT_MILLIS) : most;
-            follow(from, Math.min(waitMillis, most));
+            long limit = ahead.isEmpty() ? isComplete ? waitMillis : 0 : isLate ? 0 : SHORT_WAIT_MILLIS;
+            limit = lagging ? Math.max(limit, SHORT_WAIT_MILLIS) : limit;
+            follow(from, Math.min(waitMillis, limit));
         }
     }
 

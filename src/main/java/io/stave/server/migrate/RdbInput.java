@@ -94,11 +94,11 @@ final class RdbInput {
     }
 
     /** Reads at least one byte and returns the count. */
-    int read(byte[] to, int offset, int most) throws IOException {
+    int read(byte[] to, int offset, int max) throws IOException {
         if (!fill()) {
             throw damaged("it ends in the middle, and was probably cut off");
         }
-        int count = Math.min(most, end - next);
+        int count = Math.min(max, end - next);
         System.arraycopy(buffer, next, to, offset, count);
         next += count;
         return count;

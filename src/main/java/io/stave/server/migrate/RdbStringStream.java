@@ -23,7 +23,7 @@ final class RdbStringStream extends InputStream {
     /** The digits of an integer, or the most recent output of a compressed string. */
     private final byte[] window = new byte[WINDOW];
 
-    private Encoding form = Encoding.PLAIN;
+    private Encoding encoding = Encoding.PLAIN;
     private long length;
 
     /** Bytes of the string returned so far. */
@@ -56,7 +56,7 @@ final class RdbStringStream extends InputStream {
         repeated = 0;
         long head = in.lengthOrEncoding();
         if (!in.isEncoded()) {
-            form = Encoding.PLAIN;
+            encoding = Encoding.PLAIN;
             length = in.checkLength(head);
             stored = length;
             return length;
@@ -66,7 +66,7 @@ final class RdbStringStream extends InputStream {
             case 1 -> number((short) in.littleEndian(Short.BYTES));
             case 2 -> number((int) in.littleEndian(Integer.BYTES));
             case 3 -> {
-                form = Encoding.PACKED;
+                encoding = Encoding.PACKED;
                 long packed = in.number();
                 length = in.number();
                 stored = in.checkLength(packed);
@@ -80,7 +80,7 @@ final class RdbStringStream extends InputStream {
     }
 
     private void number(int number) {
-        form = Encoding.NUMBER;
+        encoding = Encoding.NUMBER;
         byte[] text = Integer.toString(number).getBytes(StandardCharsets.US_ASCII);
         System.arraycopy(text, 0, window, 0, text.length);
         length = text.length;
@@ -99,9 +99,9 @@ final class RdbStringStream extends InputStream {
         finish();
     }
 
-    /** Reads up to {@code most} bytes of the next string and skips the rest. */
-    byte[] read(int most) throws IOException {
-        byte[] bytes = readNBytes((int) Math.min(most, open()));
+    /** Reads up to {@code max} bytes of the next string and skips the rest. */
+    byte[] read(int max) throws IOException {
+        byte[] bytes = readNBytes((int) Math.min(max, open()));
         finish();
         return bytes;
     }
@@ -113,12 +113,12 @@ final class RdbStringStream extends InputStream {
     }
 
     @Override
-    public int read(byte[] to, int offset, int most) throws IOException {
-        int count = (int) Math.min(most, length - done);
+    public int read(byte[] to, int offset, int max) throws IOException {
+        int count = (int) Math.min(max, length - done);
         if (count == 0) {
-            return most == 0 ? 0 : -1;
+            return max == 0 ? 0 : -1;
         }
-        switch (form) {
+        switch (encoding) {
             case PLAIN -> {
                 count = in.read(to, offset, count);
                 stored -= count;

@@ -267,11 +267,11 @@ final class RedisSourceConnection implements AutoCloseable {
         }
 
         @Override
-        public int read(byte[] to, int offset, int most) throws IOException {
+        public int read(byte[] to, int offset, int max) throws IOException {
             if (left == 0) {
                 return -1;
             }
-            int count = in.read(to, offset, (int) Math.min(most, left));
+            int count = in.read(to, offset, (int) Math.min(max, left));
             if (count < 0) {
                 throw new EOFException("Redis has closed the connection");
             }

@@ -29,20 +29,20 @@ record ServerUrl(
      * @param example a valid URL for the error message
      */
     static ServerUrl of(String text, String plain, int usualPort, String example) {
-        Matcher form = SYNTAX.matcher(text);
-        if (form.matches() && form.group("scheme").matches(plain + "s?")) {
-            int port = form.group("port") == null ? usualPort : Integer.parseInt(form.group("port"));
+        Matcher matcher = SYNTAX.matcher(text);
+        if (matcher.matches() && matcher.group("scheme").matches(plain + "s?")) {
+            int port = matcher.group("port") == null ? usualPort : Integer.parseInt(matcher.group("port"));
             if (port > MAX_PORT) {
                 throw new CommandException(ExitCode.USAGE, "the port must be at most " + MAX_PORT + ", not " + port);
             }
-            String host = form.group("host");
+            String host = matcher.group("host");
             return new ServerUrl(
-                    !form.group("scheme").equals(plain),
-                    decoded(form.group("user")),
-                    decoded(form.group("password")),
+                    !matcher.group("scheme").equals(plain),
+                    decoded(matcher.group("user")),
+                    decoded(matcher.group("password")),
                     host.isEmpty() ? "127.0.0.1" : host,
                     port,
-                    form.group("path") == null ? "" : form.group("path"));
+                    matcher.group("path") == null ? "" : matcher.group("path"));
         }
         // Do not echo the URL: it may contain a password.
         throw new CommandException(

@@ -83,7 +83,7 @@ final class SourceCheck {
         if (relation == Relation.BEHIND || !source.accepts(namespace, StoreCursors.historyProbe(current, cursor))) {
             throw new CommandException(
                     ExitCode.FAILED,
-                    "the server has another history than the copy: its directory may have been put back to an older"
+                    "the server's history has diverged from the copy's: its directory may have been restored to an older"
                             + " state" + OVERRIDE);
         }
     }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 final class CommandCounter {
 
     private final RedisTraffic traffic;
-    private @Nullable RedisCommand verb;
+    private @Nullable RedisCommand definition;
     private @Nullable RedisConnection client;
     private long began;
     private boolean ok;
@@ -23,12 +23,12 @@ final class CommandCounter {
      * @param well whether it succeeded
      */
     void add(RedisCommand what, long since, boolean well, RedisConnection from) {
-        if (what == verb && since == began && well == ok && from == client) {
+        if (what == definition && since == began && well == ok && from == client) {
             count++;
             return;
         }
         end();
-        verb = what;
+        definition = what;
         client = from;
         began = since;
         ok = well;
@@ -37,11 +37,11 @@ final class CommandCounter {
 
     /** Flushes the current run. Call after all ready replies have been sent. */
     void end() {
-        if (verb != null && client != null) {
-            verb.kind().ended(began, count, ok, client);
+        if (definition != null && client != null) {
+            definition.kind().ended(began, count, ok, client);
             traffic.commands.add(count);
         }
-        verb = null;
+        definition = null;
         client = null;
     }
 }

@@ -39,7 +39,7 @@ final class PendingReplies {
         replies.add(reply);
         bytes += reply.bytes;
         writes += reply.isWrite ? 1 : 0;
-        scripts += reply.verb.isScript() ? 1 : 0;
+        scripts += reply.definition.isScript() ? 1 : 0;
     }
 
     boolean isEmpty() {
@@ -52,8 +52,8 @@ final class PendingReplies {
     }
 
     /** Returns whether a command must wait: scripts and other commands are never in flight together. */
-    boolean blocks(RedisCommand verb) {
-        return verb.isScript() ? scripts < replies.size() : scripts > 0;
+    boolean blocks(RedisCommand definition) {
+        return definition.isScript() ? scripts < replies.size() : scripts > 0;
     }
 
     /** Returns whether a read is in flight, which must not observe later writes. */
@@ -74,7 +74,7 @@ final class PendingReplies {
     PendingReply<?> publisher() {
         for (Iterator<PendingReply<?>> latest = replies.descendingIterator(); latest.hasNext(); ) {
             PendingReply<?> reply = latest.next();
-            if (reply.verb.isScript() || reply.verb.group == Group.TRANSACTION) {
+            if (reply.definition.isScript() || reply.definition.group == Group.TRANSACTION) {
                 return reply;
             }
         }
@@ -107,7 +107,7 @@ final class PendingReplies {
         PendingReply<?> first = replies.remove();
         bytes -= first.bytes;
         writes -= first.isWrite ? 1 : 0;
-        scripts -= first.verb.isScript() ? 1 : 0;
+        scripts -= first.definition.isScript() ? 1 : 0;
         if (barrier == first) {
             barrier = null;
         }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 final class PendingReply<T extends @Nullable Object> extends LoopCompletion
         implements BiConsumer<@Nullable T, @Nullable Throwable> {
 
-    final RedisCommand verb;
+    final RedisCommand definition;
     final long began;
 
     /** Whether it may write, in which case later reads must not overtake it. */
@@ -41,14 +41,14 @@ final class PendingReply<T extends @Nullable Object> extends LoopCompletion
 
     PendingReply(
             RedisConnection connection,
-            RedisCommand verb,
+            RedisCommand definition,
             long began,
             boolean isWrite,
             long bytes,
             boolean silent,
             Reply<T> answer) {
         super(connection);
-        this.verb = verb;
+        this.definition = definition;
         this.began = began;
         this.isWrite = isWrite;
         this.bytes = bytes;
@@ -71,7 +71,7 @@ final class PendingReply<T extends @Nullable Object> extends LoopCompletion
             result = value;
             failure = thrown;
         } else {
-            failure = ResultSizes.noMemory(verb);
+            failure = ResultSizes.noMemory(definition);
         }
     }
 

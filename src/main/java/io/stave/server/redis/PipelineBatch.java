@@ -159,7 +159,7 @@ final class PipelineBatch extends LoopCompletion implements BiConsumer<@Nullable
                 alone.add(reply, commands.subList(first, ends[i]));
                 writes.retry(alone);
             } else if (reservedBytes < 0) {
-                reply.complete(null, ResultSizes.noMemory(reply.verb));
+                reply.complete(null, ResultSizes.noMemory(reply.definition));
             } else {
                 reply.complete(outcome == null ? null : part(outcome, first, ends[i]), failure);
             }

@@ -28,13 +28,13 @@ public final class RedisCommandTable {
     }
 
     public void add(String name, int arity, Group group, KeySpec keys, Handler handler) {
-        RedisCommand verb = new RedisCommand(name, arity, group, keys, handler, requests);
+        RedisCommand definition = new RedisCommand(name, arity, group, keys, handler, requests);
         int place = CommandArgs.hash(name) & TABLE_SIZE - 1;
         while (slots[place] != null) {
             place = place + 1 & TABLE_SIZE - 1;
         }
-        slots[place] = verb;
-        all.add(verb);
+        slots[place] = definition;
+        all.add(definition);
     }
 
     public List<RedisCommand> all() {
@@ -53,9 +53,9 @@ public final class RedisCommandTable {
     /** {@return the command named by the given argument, or {@link #unknown}} */
     public RedisCommand find(CommandArgs words, int index) {
         int place = words.hash(index) & TABLE_SIZE - 1;
-        for (RedisCommand verb = slots[place]; verb != null; verb = slots[place]) {
-            if (words.is(index, verb.name)) {
-                return verb;
+        for (RedisCommand definition = slots[place]; definition != null; definition = slots[place]) {
+            if (words.is(index, definition.name)) {
+                return definition;
             }
             place = place + 1 & TABLE_SIZE - 1;
         }

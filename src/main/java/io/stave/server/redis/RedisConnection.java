@@ -258,8 +258,8 @@ public final class RedisConnection extends ChannelInboundHandlerAdapter implemen
         CommandArgs words = parser.words();
         long cost = words.cost();
         addWork(cost);
-        RedisCommand verb = frontEnd.verbs().find(words);
-        replies.begin(verb, lastRead, cost, silent);
+        RedisCommand definition = frontEnd.verbs().find(words);
+        replies.begin(definition, lastRead, cost, silent);
         long taken = 0;
         try {
             String refusal = parser.rejection();
@@ -273,8 +273,8 @@ public final class RedisConnection extends ChannelInboundHandlerAdapter implemen
             if (refusal != null) {
                 client.reject(refusal);
             }
-            if (!replies.pending().blocks(verb) || !deferUntilIdle()) {
-                client.run(verb, words);
+            if (!replies.pending().blocks(definition) || !deferUntilIdle()) {
+                client.run(definition, words);
             }
         } catch (ReplyException e) {
             replies.reply((nothing, to) -> to.error(String.valueOf(e.getMessage())));

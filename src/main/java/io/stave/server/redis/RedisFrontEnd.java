@@ -55,8 +55,8 @@ public final class RedisFrontEnd {
         this.shared = shared;
         this.output = new RespOutput(shared.memory());
         this.rewrites = new ValueLoadLimiter(shared.memory());
-        int most = shared.memory().buffer();
-        this.reads = new AdaptiveRecvByteBufAllocator(MIN_READ_SIZE, Math.min(INITIAL_READ_SIZE, most), most);
+        int max = shared.memory().buffer();
+        this.reads = new AdaptiveRecvByteBufAllocator(MIN_READ_SIZE, Math.min(INITIAL_READ_SIZE, max), max);
         this.clients = SessionRegistry.of(vertx);
         this.tally = new CommandCounter(clients.traffic);
         this.verbs = verbs;

@@ -144,17 +144,19 @@ public class RedisSession {
      *
      * @throws ReplyException if it is rejected, or fails before reaching the service
      */
-    void run(RedisCommand verb, CommandArgs words) {
-        info.lastCommand = verb.name;
+    void run(RedisCommand definition, CommandArgs words) {
+        info.lastCommand = definition.name;
         TransactionQueue transaction = queue;
         if (transaction == null) {
-            check(verb, words);
-            verb.handler.run(this, words);
+            check(definition, words);
+            definition.handler.run(this, words);
             return;
         }
         try {
-            check(verb, words);
-            if (!verb.mayBeQueued() && verb.group != Group.TRANSACTION && verb.group != Group.NO_AUTH) {
+            check(definition, words);
+            if (!definition.mayBeQueued()
+                    && definition.group != Group.TRANSACTION
+                    && definition.group != Group.NO_AUTH) {
                 throw new ReplyException("ERR Command not allowed inside a transaction");
             }
         } catch (ReplyException | ServiceException | AccessException e) {
@@ -162,9 +164,9 @@ public class RedisSession {
             throw e;
         }
         try {
-            verb.handler.run(this, words);
+            definition.handler.run(this, words);
         } catch (ReplyException e) {
-            if (!verb.mayBeQueued() || transaction.isAborted()) {
+            if (!definition.mayBeQueued() || transaction.isAborted()) {
                 throw e;
             }
             // As in Redis, invalid arguments fail only this command, at EXEC time.
@@ -175,29 +177,30 @@ public class RedisSession {
         }
     }
 
-    private void check(RedisCommand verb, CommandArgs words) {
+    private void check(RedisCommand definition, CommandArgs words) {
         boolean isCounted = retrying;
         retrying = false;
         int count = words.count();
-        if (verb == verbs.unknown() || (verb.arity < 0 ? count < -verb.arity : count != verb.arity)) {
+        if (definition == verbs.unknown()
+                || (definition.arity < 0 ? count < -definition.arity : count != definition.arity)) {
             if (verbs.isHttp(words)) {
                 connection().endHttp();
             }
-            throw verb == verbs.unknown() ? RedisCommandTable.unknown(words) : wrongArity(verb.lowerCase());
+            throw definition == verbs.unknown() ? RedisCommandTable.unknown(words) : wrongArity(definition.lowerCase());
         }
-        if (verb.group != Group.NO_AUTH) {
+        if (definition.group != Group.NO_AUTH) {
             login.checkAuthenticated();
         }
-        if (!resp3 && isSubscribed() && !verb.isAllowedWhileSubscribed()) {
-            throw new ReplyException("ERR Can't execute '" + verb.lowerCase() + "': only (P|S)SUBSCRIBE / "
+        if (!resp3 && isSubscribed() && !definition.isAllowedWhileSubscribed()) {
+            throw new ReplyException("ERR Can't execute '" + definition.lowerCase() + "': only (P|S)SUBSCRIBE / "
                     + "(P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
         }
-        if (verb.accessesNamespace()) {
-            login.check(verb.right(), namespace);
+        if (definition.accessesNamespace()) {
+            login.check(definition.right(), namespace);
             if (!isCounted) {
                 shared.quotas().admit(namespace);
             }
-        } else if (count > MAX_KEYLESS_ARGUMENTS && verb.keys.equals(KeySpec.NONE)) {
+        } else if (count > MAX_KEYLESS_ARGUMENTS && definition.keys.equals(KeySpec.NONE)) {
             throw new ReplyException("ERR more than " + MAX_KEYLESS_ARGUMENTS + " arguments; split the command");
         }
     }

@@ -54,7 +54,7 @@ public final class ReplySequencer {
     private boolean closed;
 
     // The current command.
-    private RedisCommand verb;
+    private RedisCommand definition;
     private long began;
     private long cost;
     private boolean silent;
@@ -73,7 +73,7 @@ public final class ReplySequencer {
         this.sender = new ReplySender(context);
         this.writes = new WritePipeline(connection, frontEnd.rewrites());
         this.calls = new ScriptPipeline(connection);
-        this.verb = frontEnd.verbs().unknown();
+        this.definition = frontEnd.verbs().unknown();
     }
 
     /**
@@ -84,7 +84,7 @@ public final class ReplySequencer {
      * @param unwanted whether its reply is suppressed
      */
     void begin(RedisCommand command, long since, long bytes, boolean unwanted) {
-        verb = command;
+        definition = command;
         began = since;
         cost = bytes;
         silent = unwanted;
@@ -113,7 +113,7 @@ public final class ReplySequencer {
         RespOutput out = frontEnd.output();
         int place = out.length();
         out.write(answer, result);
-        frontEnd.tally().add(verb, began, !out.isError(place), connection);
+        frontEnd.tally().add(definition, began, !out.isError(place), connection);
         written(out, place, silent);
     }
 
@@ -143,7 +143,7 @@ public final class ReplySequencer {
             replyNow(answer, found);
             share.release(length);
         } else {
-            throw ResultSizes.noMemory(verb);
+            throw ResultSizes.noMemory(definition);
         }
     }
 
@@ -181,7 +181,7 @@ public final class ReplySequencer {
     }
 
     private <T extends @Nullable Object> PendingReply<T> add(Reply<T> answer, boolean isWrite, long bytes) {
-        PendingReply<T> reply = new PendingReply<>(connection, verb, began, isWrite, bytes, silent, answer);
+        PendingReply<T> reply = new PendingReply<>(connection, definition, began, isWrite, bytes, silent, answer);
         pending.add(reply);
         return reply;
     }
@@ -245,7 +245,7 @@ public final class ReplySequencer {
 
     /** Records metrics for a command whose reply has been written. */
     void ended(PendingReply<?> reply, boolean failed) {
-        frontEnd.tally().add(reply.verb, reply.began, !failed, connection);
+        frontEnd.tally().add(reply.definition, reply.began, !failed, connection);
         if (reply == publisher) {
             scheduleMessages();
         }

@@ -58,9 +58,9 @@ public final class ResultSizes {
     }
 
     /** Returns the error for a command that executed, but whose result does not fit in memory. */
-    static ReplyException noMemory(RedisCommand verb) {
+    static ReplyException noMemory(RedisCommand definition) {
         return new ReplyException(
-                verb.group == Group.READ || verb.group == Group.READ_ALL
+                definition.group == Group.READ || definition.group == Group.READ_ALL
                         ? "TRYAGAIN not enough memory for the reply now"
                         : "ERR not enough memory for the reply; writes by the same command have taken effect");
     }

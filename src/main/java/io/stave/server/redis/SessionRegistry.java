@@ -40,7 +40,7 @@ public final class SessionRegistry implements Shareable {
 
     // Guarded by cursors. Ids start at a random value, so cursors from before a restart are not mistaken for new ones.
     private final Map<Long, ScanPosition> cursors = new LinkedHashMap<>(16, 0.75f, true);
-    private long nextCursor = new SecureRandom().nextLong() >>> (Long.SIZE - CURSOR_BITS) | 1;
+    private long nextCursor = (new SecureRandom().nextLong() >>> (Long.SIZE - CURSOR_BITS)) | 1;
     private long cursorBytes;
 
     private SessionRegistry() {}

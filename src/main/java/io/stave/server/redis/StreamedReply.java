@@ -133,8 +133,8 @@ final class StreamedReply {
             busy = false;
             return;
         }
-        long most = Math.min(CHUNK_SIZE, connection.share().currentLimit());
-        var unused = download.read(position, (int) Math.min(left, most))
+        long max = Math.min(CHUNK_SIZE, connection.share().currentLimit());
+        var unused = download.read(position, (int) Math.min(left, max))
                 .whenComplete((piece, failure) -> context.executor().execute(() -> take(piece, failure)));
     }
 

@@ -80,12 +80,12 @@ abstract class ApplyBatch extends KeyState {
     /** The newest write of each key. */
     private final Map<NamespacedKey, Write> latest = new HashMap<>();
 
-    ApplyBatch(Stave store, QuotaUsage usage, long now, long mostRead, long mostWritten) {
+    ApplyBatch(Stave store, QuotaUsage usage, long now, long readLimit, long writeLimit) {
         this.store = store;
         this.usage = usage;
         this.now = now;
-        this.maxReadBytes = mostRead;
-        this.maxWriteBytes = mostWritten;
+        this.maxReadBytes = readLimit;
+        this.maxWriteBytes = writeLimit;
     }
 
     /** Called for each write. Throws if it exceeds the namespace's quota. */
@@ -379,7 +379,7 @@ abstract class ApplyBatch extends KeyState {
         if (written > maxWriteBytes) {
             throw new ServiceException(
                     Reason.VALUE_TOO_LONG,
-                    "together this would write more than " + maxWriteBytes + " bytes; send less at a time");
+                    "the transaction would write more than " + maxWriteBytes + " bytes; send less at a time");
         }
         write.time = now;
         onWrite(write);

@@ -22,10 +22,10 @@ final class BatchEncoder {
     }
 
     /** {@return a batch that is valid until the next call} */
-    Batch encode(ApplyBatch round) {
+    Batch encode(ApplyBatch applyBatch) {
         batch.clear();
-        for (Write write : round.writes()) {
-            if (round.isReplaced(write)) {
+        for (Write write : applyBatch.writes()) {
+            if (applyBatch.isReplaced(write)) {
                 continue;
             }
             if (write.value == null) {

@@ -67,8 +67,8 @@ final class ExpiryTracker {
      *
      * @param listener receives each expired key
      */
-    ExpiryTracker(long mostBytes, Consumer<NamespacedKey> listener) {
-        this.maxBytes = mostBytes;
+    ExpiryTracker(long limitBytes, Consumer<NamespacedKey> listener) {
+        this.maxBytes = limitBytes;
         this.listener = listener;
     }
 

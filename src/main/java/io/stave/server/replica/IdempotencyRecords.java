@@ -42,10 +42,10 @@ final class IdempotencyRecords {
     private IdempotencyRecords() {}
 
     @SuppressWarnings("EnumOrdinal") // the ordinal is the encoding
-    static Outcome once(Idempotency request, ApplyBatch round, Supplier<Outcome> first) {
+    static Outcome once(Idempotency request, ApplyBatch batch, Supplier<Outcome> first) {
         NamespacedKey key = NamespacedKey.internal(
                 NamespacedKey.IDEMPOTENCY, request.namespace().prefix(), request.key());
-        Value known = round.get(key);
+        Value known = batch.get(key);
         if (known != null) {
             return replay(key, known, request.digest());
         }
@@ -60,9 +60,9 @@ final class IdempotencyRecords {
             Write write = outcome.applied() ? result.write() : null;
             answer.put((byte) result.status().ordinal())
                     .putLong(result.number())
-                    .putInt(write == null ? 0 : round.writesSince(write));
+                    .putInt(write == null ? 0 : batch.writesSince(write));
         }
-        Write unused = round.put(key, Value.of(answer.array(), null, round.now(), round.now() + RETENTION_MILLIS, 0));
+        Write unused = batch.put(key, Value.of(answer.array(), null, batch.now(), batch.now() + RETENTION_MILLIS, 0));
         return outcome;
     }
 

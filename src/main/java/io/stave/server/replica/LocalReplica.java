@@ -32,7 +32,7 @@ public final class LocalReplica extends AbstractReplica {
     private volatile long versionOffset;
 
     // Confined to the writing thread.
-    private @Nullable LocalApplyBatch round;
+    private @Nullable LocalApplyBatch applyBatch;
 
     /** The version of the next record if the data came from a cluster; otherwise 0. */
     private long nextVersion;
@@ -90,39 +90,39 @@ public final class LocalReplica extends AbstractReplica {
      * @param now in epoch milliseconds; must not change until the next {@link #commit}
      */
     public Outcome apply(ServiceTransaction transaction, long now) {
-        if (round == null) {
-            round = new LocalApplyBatch(store, usage, now, nextVersion);
+        if (applyBatch == null) {
+            applyBatch = new LocalApplyBatch(store, usage, now, nextVersion);
         }
-        return round.apply(transaction.at(new ExpiryTimeBase(now, 0)));
+        return applyBatch.apply(transaction.at(new ExpiryTimeBase(now, 0)));
     }
 
     /** Whether the pending batch is large enough to be committed. */
     public boolean isFull() {
-        return round != null && round.isFull();
+        return applyBatch != null && applyBatch.isFull();
     }
 
     /** Writes the applied transactions to the store. */
     public void commit() {
-        if (round != null && !round.isEmpty()) {
-            int records = store(round, batch -> {});
+        if (applyBatch != null && !applyBatch.isEmpty()) {
+            int records = store(applyBatch, batch -> {});
             if (nextVersion != 0) {
                 nextVersion += records;
             }
         }
-        round = null;
+        applyBatch = null;
     }
 
     /** Discards the applied transactions after {@link #commit} has failed. */
     public void giveUp() {
-        if (round != null) {
-            round.undo();
-            round = null;
+        if (applyBatch != null) {
+            applyBatch.undo();
+            applyBatch = null;
         }
     }
 
     /** Reopens a store that has failed, which is the only way to learn what is on disk. */
     public void reopen() {
-        round = null;
+        applyBatch = null;
         try {
             store.close();
         } catch (StaveException e) {

@@ -81,7 +81,7 @@ public final class Replica extends AbstractReplica {
     };
 
     // The uncommitted batch. Confined to the apply thread.
-    private @Nullable ReplicatedApplyBatch round;
+    private @Nullable ReplicatedApplyBatch applyBatch;
     private ReplicaState next = ReplicaState.NONE;
 
     /**
@@ -175,10 +175,10 @@ public final class Replica extends AbstractReplica {
      */
     public Attempt<Outcome> apply(long index, ByteBuffer entry) {
         TransactionCodec.Stamped stamped = TransactionCodec.decode(entry);
-        ReplicatedApplyBatch current = round;
+        ReplicatedApplyBatch current = applyBatch;
         if (current == null) {
             current = new ReplicatedApplyBatch(store, usage);
-            round = current;
+            applyBatch = current;
             next = state;
         }
         // Leaders' clocks differ. Log time never goes back, so that expired keys stay expired.
@@ -210,9 +210,9 @@ public final class Replica extends AbstractReplica {
     }
 
     /** The expiry of the feed mark that a transaction has written, or 0 if it wrote something else. */
-    private static long expiry(ReplicatedApplyBatch round, ServiceTransaction transaction) {
+    private static long expiry(ReplicatedApplyBatch applyBatch, ServiceTransaction transaction) {
         NamespacedKey key = transaction.commands().get(0).key();
-        Value mark = ReplicaChanges.isMark(key) ? round.get(key) : null;
+        Value mark = ReplicaChanges.isMark(key) ? applyBatch.get(key) : null;
         return mark == null ? 0 : mark.expiry();
     }
 
@@ -223,15 +223,15 @@ public final class Replica extends AbstractReplica {
 
     /** {@return whether the batch is large enough to be committed} */
     public boolean isFull() {
-        return round != null && round.isFull();
+        return applyBatch != null && applyBatch.isFull();
     }
 
     /** Writes the applied transactions to the store. */
     public void commit() {
-        ReplicatedApplyBatch current = round;
+        ReplicatedApplyBatch current = applyBatch;
         if (current != null) {
             commit(current, next);
-            round = null;
+            applyBatch = null;
         }
     }
 
@@ -288,7 +288,7 @@ public final class Replica extends AbstractReplica {
      * @param exchange moves the new store into this directory; meanwhile the store is closed and reads are rejected
      */
     public void replace(Runnable exchange) {
-        round = null;
+        applyBatch = null;
         store.close();
         exchange.run();
         store = attach(open());

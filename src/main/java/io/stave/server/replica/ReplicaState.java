@@ -58,7 +58,7 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
             return NONE;
         }
         if (applied[0] != FORMAT) {
-            throw new ServiceException(Reason.DAMAGED, "the data of a replica was written by a newer release");
+            throw new ServiceException(Reason.DAMAGED, "this replica's data was written by a newer release");
         }
         ByteBuffer fields = ByteBuffer.wrap(applied);
         return new ReplicaState(
@@ -162,16 +162,16 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
      *
      * @param directory a store that is not in use
      */
-    public static void inherit(Path directory, ChildShard offspring) {
-        InstantSource then = InstantSource.fixed(Instant.ofEpochMilli(offspring.time()));
+    public static void inherit(Path directory, ChildShard child) {
+        InstantSource then = InstantSource.fixed(Instant.ofEpochMilli(child.time()));
         try (Stave store = Stave.open(
                 directory, Options.defaults().durability(Durability.OS).clock(then))) {
-            inherit(store, offspring);
+            inherit(store, child);
         }
     }
 
     /** Does the same for an open store, whose clock must show the time of the split. */
-    public static void inherit(Stave store, ChildShard offspring) {
+    public static void inherit(Stave store, ChildShard child) {
         Batch changes = new Batch();
         // Drop what the parent wrote after the split: all copies must start identical, whenever they were made.
         try (Range.Cursor<Entry> records =
@@ -180,7 +180,7 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
                 Entry record = records.next();
                 if (ValueCodec.decode(ByteBuffer.wrap(record.value()), record.version())
                                 .version()
-                        > offspring.version()) {
+                        > child.version()) {
                     changes.delete(record.key());
                 }
             }
@@ -189,30 +189,29 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
                 store.prefix(new byte[] {NamespacedKey.SERVICE}).entries()) {
             while (records.hasNext()) {
                 Entry record = records.next();
-                if (!ReplicaChanges.isMark(record, offspring.version())) { // Marks keep the change feed going.
+                if (!ReplicaChanges.isMark(record, child.version())) { // Marks keep the change feed going.
                     changes.delete(record.key());
                 }
             }
         }
-        put(Slots.KEY, offspring.slots().encode(), offspring, changes);
+        put(Slots.KEY, child.slots().encode(), child, changes);
         // Without the epoch its first leader would raise the versions again, to those of the next recovery.
-        put(RaiseVersions.KEY, offspring.epoch(), offspring, changes);
-        put(ExpiryTimeBase.BEHIND, offspring.behind(), offspring, changes);
-        changes.put(
-                APPLIED.stored(), NONE.at(offspring.index(), offspring.time()).applied());
+        put(RaiseVersions.KEY, child.epoch(), child, changes);
+        put(ExpiryTimeBase.BEHIND, child.behind(), child, changes);
+        changes.put(APPLIED.stored(), NONE.at(child.index(), child.time()).applied());
         BatchResult unused = store.apply(changes);
         store.sync();
     }
 
-    private static void put(NamespacedKey key, long number, ChildShard offspring, Batch changes) {
+    private static void put(NamespacedKey key, long number, ChildShard child, Batch changes) {
         if (number != 0) { // Replicas of the first release start without the record.
-            put(key, ByteBuffer.allocate(Long.BYTES).putLong(number).array(), offspring, changes);
+            put(key, ByteBuffer.allocate(Long.BYTES).putLong(number).array(), child, changes);
         }
     }
 
-    private static void put(NamespacedKey key, byte[] bytes, ChildShard offspring, Batch changes) {
+    private static void put(NamespacedKey key, byte[] bytes, ChildShard child, Batch changes) {
         ByteBuffer encoded = ByteBuffer.allocate(ValueCodec.MAX_OVERHEAD + bytes.length);
-        ValueCodec.encode(Value.of(bytes, null, offspring.time(), Value.NEVER, 0), offspring.version(), encoded);
+        ValueCodec.encode(Value.of(bytes, null, child.time(), Value.NEVER, 0), child.version(), encoded);
         changes.put(ByteBuffer.wrap(key.stored()), encoded.flip(), WriteOptions.defaults());
     }
 }

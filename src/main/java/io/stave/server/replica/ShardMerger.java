@@ -52,7 +52,7 @@ public final class ShardMerger {
                 Stave to = Stave.open(into, options)) {
             ReplicaState state = ReplicaState.of(from);
             BatchEncoder encoder = new BatchEncoder(Integer.MAX_VALUE);
-            ApplyBatch round = begin(to);
+            ApplyBatch batch = begin(to);
             long added = 0;
             try (Snapshot.Cursor<Entry> entries = data.entries()) {
                 while (entries.hasNext()) {
@@ -63,17 +63,17 @@ public final class ShardMerger {
                             ? home && SETTINGS.contains(owner)
                             : state.slots().has(owner);
                     if (owned && !value.hasExpired(state.time())) {
-                        var unused = round.put(NamespacedKey.ofStored(entry.key()), value.ahead(state.behind()));
+                        var unused = batch.put(NamespacedKey.ofStored(entry.key()), value.ahead(state.behind()));
                     }
-                    if (round.bytes() >= BATCH_BYTES) {
-                        BatchResult unused = to.apply(round.batch(encoder));
-                        added += round.bytes();
+                    if (batch.bytes() >= BATCH_BYTES) {
+                        BatchResult unused = to.apply(batch.batch(encoder));
+                        added += batch.bytes();
                         progress.accept(added);
-                        round = begin(to);
+                        batch = begin(to);
                     }
                 }
             }
-            BatchResult unused = to.apply(round.batch(encoder));
+            BatchResult unused = to.apply(batch.batch(encoder));
             // Versions continue after the highest of all shards.
             if (state.version() > ReplicaState.of(to).version()) {
                 long unusedVersion = to.put(
@@ -107,24 +107,24 @@ public final class ShardMerger {
                     CONVERSION_MARKER.stored(),
                     ByteBuffer.allocate(Long.BYTES).putLong(last).array());
             BatchEncoder encoder = new BatchEncoder(Integer.MAX_VALUE);
-            ApplyBatch round = begin(store);
+            ApplyBatch batch = begin(store);
             try (Snapshot data = store.snapshot();
                     Snapshot.Cursor<Entry> entries = data.entries()) {
                 while (entries.hasNext()) {
                     Entry entry = entries.next();
                     Value value = entry.version() <= last ? value(entry) : null; // the marker is not an encoded value
                     if (value != null && value.expiry() != Value.NEVER && !value.hasExpired(state.time())) {
-                        var unused = round.put(NamespacedKey.ofStored(entry.key()), value.ahead(state.behind()));
+                        var unused = batch.put(NamespacedKey.ofStored(entry.key()), value.ahead(state.behind()));
                     }
-                    if (round.bytes() >= BATCH_BYTES) {
-                        BatchResult unused = store.apply(round.batch(encoder));
-                        round = begin(store);
+                    if (batch.bytes() >= BATCH_BYTES) {
+                        BatchResult unused = store.apply(batch.batch(encoder));
+                        batch = begin(store);
                     }
                 }
             }
-            var unusedBehind = round.delete(ExpiryTimeBase.BEHIND);
-            var unusedBegun = round.delete(CONVERSION_MARKER);
-            BatchResult unusedToo = store.apply(round.batch(encoder)
+            var unusedBehind = batch.delete(ExpiryTimeBase.BEHIND);
+            var unusedBegun = batch.delete(CONVERSION_MARKER);
+            BatchResult unusedToo = store.apply(batch.batch(encoder)
                     .put(
                             ReplicaState.APPLIED.stored(),
                             state.at(state.index(), state.time() + state.behind())

@@ -218,7 +218,7 @@ public final class TransactionDraft extends ApplyBatch implements Procedure.Data
 
     @Override
     void committed(BatchResult result) {
-        throw new IllegalStateException("a draft is not committed");
+        throw new IllegalStateException("a draft must be committed through the log, not directly");
     }
 
     /** {@return the transaction to commit, which has no commands if nothing was written} */

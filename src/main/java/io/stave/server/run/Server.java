@@ -376,7 +376,7 @@ public final class Server implements AutoCloseable {
                 https.forEach(server -> updates.add(server.updateSSLOptions(certificates.sslOptions())));
                 redises.forEach(server -> updates.add(server.updateSSLOptions(certificates.sslOptions())));
                 var unusedToo = Future.all(updates)
-                        .onSuccess(used -> LOG.log(Level.INFO, "the new certificate is used"))
+                        .onSuccess(used -> LOG.log(Level.INFO, "TLS certificate reloaded"))
                         .onFailure(e -> LOG.log(
                                 Level.WARNING,
                                 "the new certificate cannot be used, keeping the previous one: " + e.getMessage()));

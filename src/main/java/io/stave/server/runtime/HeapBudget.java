@@ -28,7 +28,7 @@ public enum HeapBudget {
     /** Keys that are tracked for expiry notifications. */
     EXPIRING_KEYS(16, 256),
     /** Handed-off writes that are superseded in the log, but not yet in the local replica. */
-    OVERTAKEN_WRITES(16),
+    SUPERSEDED_HAND_OFFS(16),
     SCRIPT_CACHE(64, 16),
     SCAN_CURSORS(64, 16),
 

@@ -57,7 +57,7 @@ public record ShardInfo(int number, Slots slots, boolean isLed, List<String> nod
                 .filter(member -> member.answers() && member.problem().isEmpty())
                 .map(MemberState::node)
                 .collect(Collectors.toSet());
-        int most = shards.stream().allMatch(ShardInfo::isLed) ? Integer.MAX_VALUE : -1;
+        int max = shards.stream().allMatch(ShardInfo::isLed) ? Integer.MAX_VALUE : -1;
         return Stream.concat(
                         Stream.of(members.stream()
                                 .filter(MemberState::votes)
@@ -65,6 +65,6 @@ public record ShardInfo(int number, Slots slots, boolean isLed, List<String> nod
                                 .toList()),
                         shards.stream().map(shard -> shard.nodes().subList(0, shard.voters())))
                 .mapToInt(group -> (int) group.stream().filter(well::contains).count() - group.size() / 2 - 1)
-                .reduce(most, Math::min);
+                .reduce(max, Math::min);
     }
 }

@@ -34,7 +34,7 @@ public record Slots(int from, int to) {
         for (int i = 0; i < TABLE.length; i++) {
             int sum = i << (BITS - Byte.SIZE);
             for (int bit = 0; bit < Byte.SIZE; bit++) {
-                sum = (sum & 1 << (BITS - 1)) == 0 ? sum << 1 : sum << 1 ^ POLYNOMIAL;
+                sum = (sum & (1 << (BITS - 1))) == 0 ? sum << 1 : (sum << 1) ^ POLYNOMIAL;
             }
             TABLE[i] = sum & 0xFFFF;
         }
@@ -58,7 +58,7 @@ public record Slots(int from, int to) {
         }
         int sum = 0;
         for (int i = first; i < end; i++) {
-            sum = (sum << Byte.SIZE ^ TABLE[(sum >>> (BITS - Byte.SIZE) ^ bytes[i]) & 0xFF]) & 0xFFFF;
+            sum = ((sum << Byte.SIZE) ^ TABLE[((sum >>> (BITS - Byte.SIZE)) ^ bytes[i]) & 0xFF]) & 0xFFFF;
         }
         return sum & COUNT - 1;
     }

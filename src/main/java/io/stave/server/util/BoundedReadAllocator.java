@@ -21,7 +21,7 @@ public final class BoundedReadAllocator implements RecvByteBufAllocator {
             new AdaptiveRecvByteBufAllocator(MIN_BYTES, INITIAL_BYTES, MAX_BYTES).maxMessagesPerRead(1);
 
     private int forHead = INITIAL_BYTES;
-    private int most = INITIAL_BYTES;
+    private int max = INITIAL_BYTES;
     private BooleanSupplier expectsBody = () -> false;
 
     /**
@@ -32,7 +32,7 @@ public final class BoundedReadAllocator implements RecvByteBufAllocator {
      */
     public void configure(int head, int body, BooleanSupplier expected) {
         forHead = head;
-        most = body;
+        max = body;
         expectsBody = expected;
     }
 
@@ -42,7 +42,7 @@ public final class BoundedReadAllocator implements RecvByteBufAllocator {
         return new DelegatingHandle(usual.newHandle()) {
             @Override
             public int guess() {
-                return expectsBody.getAsBoolean() ? Math.min(most, super.guess()) : forHead;
+                return expectsBody.getAsBoolean() ? Math.min(max, super.guess()) : forHead;
             }
 
             @Override

@@ -37,7 +37,8 @@ public record Grant(String name, Right right, @Nullable Namespace namespace) {
      */
     public void check(Right needed, @Nullable Namespace wanted) {
         if (right.compareTo(needed) < 0) {
-            throw new AccessException(true, "the token '" + name + "' may " + right + ", but this requires " + needed);
+            throw new AccessException(
+                    true, "the token '" + name + "' has " + right + " permission, but this requires " + needed);
         }
         if (namespace != null && (wanted == null || !namespace.equals(wanted))) {
             throw new AccessException(true, "the token '" + name + "' is limited to the namespace " + namespace);

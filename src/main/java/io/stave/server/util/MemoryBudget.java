@@ -60,8 +60,8 @@ public final class MemoryBudget {
 
     /** {@return the number of connections per protocol that this heap supports} */
     public static int maxConnections() {
-        long most = HeapBudget.CONNECTIONS.bytes() / PROTOCOLS / (CONNECTION_OVERHEAD + UNCOUNTED);
-        return (int) Math.min(Integer.MAX_VALUE, most);
+        long max = HeapBudget.CONNECTIONS.bytes() / PROTOCOLS / (CONNECTION_OVERHEAD + UNCOUNTED);
+        return (int) Math.min(Integer.MAX_VALUE, max);
     }
 
     /**

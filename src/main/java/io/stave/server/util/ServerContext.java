@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  * @param quotas the per-namespace rate limits
  * @param memory the memory budget for requests
  * @param requests the request metrics
- * @param figures renders all metrics in the Prometheus format
+ * @param metrics renders all metrics in the Prometheus format
  * @param stopping whether the server is draining: it still responds, but wants no new clients
  * @param warnings problems that need attention but do not prevent serving requests
  */
@@ -26,7 +26,7 @@ public record ServerContext(
         RateLimits quotas,
         MemoryBudget memory,
         RequestMetrics requests,
-        Supplier<String> figures,
+        Supplier<String> metrics,
         AtomicBoolean stopping,
         Supplier<List<String>> warnings) {
 

@@ -82,7 +82,7 @@ public final class TokenReplicator {
                     }
                 })
                 .exceptionally(e -> {
-                    LOG.log(Level.DEBUG, "the tokens are not exchanged yet", e);
+                    LOG.log(Level.DEBUG, "cannot synchronize the access tokens with the cluster yet", e);
                     return null;
                 });
     }
@@ -93,7 +93,10 @@ public final class TokenReplicator {
             try {
                 boolean unused = Files.deleteIfExists(unknown);
             } catch (IOException e) {
-                LOG.log(Level.WARNING, "the next start will wait for the tokens again: " + e);
+                LOG.log(
+                        Level.WARNING,
+                        "cannot record that the cluster's access tokens have arrived; the next start will wait for them again: "
+                                + e);
             }
         }
     }

@@ -77,7 +77,7 @@ class MemoryGuardTest {
             assumeTrue(process.waitFor(60, TimeUnit.SECONDS), "the child JVM timed out in garbage collection");
             List<String> output = Files.readAllLines(log);
             assertTrue(output.contains("CLOSED -1"), output::toString);
-            assertTrue(output.stream().anyMatch(line -> line.contains("nearly used up")), output::toString);
+            assertTrue(output.stream().anyMatch(line -> line.contains("nearly full")), output::toString);
             assertEquals(0, process.exitValue(), output::toString);
         } finally {
             process.destroyForcibly().waitFor();
@@ -109,7 +109,7 @@ class MemoryGuardTest {
             List<String> output = Files.readAllLines(log);
             assertTrue(output.contains("READY"), output::toString);
             assertEquals(3, process.exitValue());
-            assertTrue(output.stream().anyMatch(line -> line.contains("no memory left")), output::toString);
+            assertTrue(output.stream().anyMatch(line -> line.contains("out of memory, halting")), output::toString);
         } finally {
             process.destroyForcibly().waitFor();
         }

@@ -218,7 +218,7 @@ class BackupCommandTest {
             server.startBackups(plan);
             await(server, "/metrics", metrics -> metrics.contains("stave_backup_failures_total 1.0"));
             String status = get(server, "/api/v1/status");
-            assertTrue(status.contains("backups fail, and there is no backup yet"), status);
+            assertTrue(status.contains("backups are failing, and there is no backup yet"), status);
             assertEquals("ready\n", get(server, "/readyz"));
         }
         Files.delete(target);

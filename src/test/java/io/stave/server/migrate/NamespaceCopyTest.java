@@ -308,7 +308,7 @@ class NamespaceCopyTest {
         for (int i = 0; i < 5; i++) {
             put("later", "1");
         }
-        assertRejected(copy(server.httpPort(), 10), "another history");
+        assertRejected(copy(server.httpPort(), 10), "has diverged");
         complete(recopy(server.httpPort()));
         assertEquals(Map.of("base", "1", "later", "1"), all());
     }
@@ -332,7 +332,7 @@ class NamespaceCopyTest {
 
         assertEquals(200, send(server, "DELETE", "/kv/a", new byte[0]).statusCode());
         storeCursor(FeedPosition.of(reached.id(), Long.MAX_VALUE / 2).encode());
-        assertRejected(copy(server.httpPort(), 10), "another history");
+        assertRejected(copy(server.httpPort(), 10), "has diverged");
         storeCursor(FeedPosition.of(reached.id() + 1, 1).encode()); // the nodes abandoned by a recovery
         assertRejected(copy(server.httpPort(), 10), "not the server");
         storeCursor(FeedPosition.of(reached.id() - 1, 1).encode());

@@ -185,7 +185,7 @@ public final class BackupParticipant implements AutoCloseable {
                     await(); // stay around to report any failure to the coordinator
                 }
             } catch (IOException e) {
-                LOG.log(Level.WARNING, "copies for a backup cannot be deleted: " + e.getMessage());
+                LOG.log(Level.WARNING, "cannot delete the temporary shard copies of a backup: " + e.getMessage());
             } catch (CancellationException | InterruptedException e) {
                 // The coordinator has stopped polling.
             } finally {

@@ -102,7 +102,9 @@ public final class ClusterBackup {
             } catch (ServiceException | IOException e) {
                 if (attempt == ATTEMPTS) {
                     throw new BackupException(
-                            Reason.NO_CHECKPOINT, "the shards of the cluster cannot be copied: " + e.getMessage(), e);
+                            Reason.NO_CHECKPOINT,
+                            "cannot copy the cluster's shards for the backup: " + e.getMessage(),
+                            e);
                 }
             }
             sleep(pause);
@@ -208,9 +210,9 @@ public final class ClusterBackup {
             Map<Endpoint, CompletableFuture<ShareStatus>> asked = new HashMap<>();
             plan.forEach((node, numbers) -> asked.put(node, ask(node, wanted, run, numbers)));
             asked.forEach((node, answer) -> {
-                ShareStatus said = awaitStatus(node, answer);
-                if (said != null) {
-                    answers.put(node, said);
+                ShareStatus report = awaitStatus(node, answer);
+                if (report != null) {
+                    answers.put(node, report);
                 }
             });
             if (wanted == Step.STORED) {

@@ -64,16 +64,16 @@ record ClusterState(
 
     /** Whether a joining node is a member, has caught up, and has displaced any member it replaces. */
     boolean hasJoined(PeerId node) {
-        Joining wish = joining.get(node);
-        PeerId replaced = wish == null ? null : wish.replaced();
+        Joining request = joining.get(node);
+        PeerId replaced = request == null ? null : request.replaced();
         return members().contains(node)
                 && ready.contains(node)
                 && (replaced == null || !members().contains(replaced));
     }
 
     /** For how many ticks a condition has held; 0 if it does not. */
-    int ticks(ShardCondition symptom) {
-        return lasting.getOrDefault(symptom, 0);
+    int ticks(ShardCondition condition) {
+        return lasting.getOrDefault(condition, 0);
     }
 
     /** Those of the given members that do not respond. */

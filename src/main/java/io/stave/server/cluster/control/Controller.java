@@ -193,7 +193,7 @@ public final class Controller implements AutoCloseable {
             var unused = submit(now -> step)
                     .thenRun(this::continueMembershipChanges)
                     .exceptionally(failure -> {
-                        LOG.log(Level.DEBUG, "a step failed and will be retried: " + step, failure);
+                        LOG.log(Level.DEBUG, "a change to the cluster failed and will be retried: " + step, failure);
                         return null;
                     });
         }
@@ -221,12 +221,12 @@ public final class Controller implements AutoCloseable {
     }
 
     /** Plans and executes a step as soon as the current one has finished. */
-    synchronized CompletableFuture<?> submit(Planner wish) {
+    synchronized CompletableFuture<?> submit(Planner planner) {
         CompletableFuture<Boolean> next = currentStep
                 .handle((done, failure) -> true)
                 .thenComposeAsync(
                         done -> {
-                            Step step = wish.next(state());
+                            Step step = planner.next(state());
                             if (step == null) {
                                 return CompletableFuture.completedFuture(false);
                             }

@@ -48,7 +48,7 @@ final class FeatureVersionPlanner implements Planner {
             String release = FeatureVersions.class.getPackage().getImplementationVersion();
             throw new ServiceException(
                     Reason.UNAVAILABLE,
-                    "the nodes of this cluster write what an older release cannot read: start this one with "
+                    "this cluster uses formats that an older release cannot read: start this node with "
                             + (release == null ? "theirs" : "release " + release));
         }
     }
@@ -62,7 +62,7 @@ final class FeatureVersionPlanner implements Planner {
         int known = state.members().stream()
                 .map(member ->
                         state.silent().contains(member) ? null : state.reports().get(member))
-                .mapToInt(said -> said == null ? 0 : said.forms())
+                .mapToInt(report -> report == null ? 0 : report.forms())
                 .min()
                 .orElse(0);
         return known > state.forms() ? new NodeStep.RaiseFeatureVersion(known) : null;

@@ -23,7 +23,7 @@ final class JoinRequests {
     private static final int POLL_MILLIS = 20;
 
     /** A request, kept until the node has joined or stops asking. */
-    private record Request(Joining wish, long time, CompletableFuture<Boolean> done) {}
+    private record Request(Joining joinRequest, long time, CompletableFuture<Boolean> done) {}
 
     /** A monotonic clock and scheduler. */
     interface Timer {
@@ -58,8 +58,8 @@ final class JoinRequests {
      *
      * @return whether the node has caught up and no further change is pending; if not, it must ask again
      */
-    CompletableFuture<Boolean> admit(PeerId node, Joining wish) {
-        Request request = new Request(wish, timer.nanos(), new CompletableFuture<>());
+    CompletableFuture<Boolean> admit(PeerId node, Joining joinRequest) {
+        Request request = new Request(joinRequest, timer.nanos(), new CompletableFuture<>());
         Request before = requests.put(node, request);
         if (before != null) {
             before.done.complete(false);
@@ -80,9 +80,9 @@ final class JoinRequests {
     Map<PeerId, Joining> pending() {
         long now = timer.nanos();
         requests.values().removeIf(request -> now - request.time > REQUEST_TTL_NANOS);
-        Map<PeerId, Joining> wishes = new HashMap<>();
-        requests.forEach((node, request) -> wishes.put(node, request.wish));
-        return wishes;
+        Map<PeerId, Joining> pending = new HashMap<>();
+        requests.forEach((node, request) -> pending.put(node, request.joinRequest));
+        return pending;
     }
 
     /** Completes the requests of the nodes that have joined. */

@@ -32,7 +32,7 @@ final class MembershipPlanner implements Planner {
             return new NodeStep.FinishRoleChange(changing, false);
         }
         return state.joining().entrySet().stream()
-                .filter(wish -> wish.getValue().forms()
+                .filter(request -> request.getValue().forms()
                         >= state.forms()) // It may have asked just before the version was raised.
                 .map(Map.Entry::getKey)
                 .filter(node -> !state.members().contains(node))
@@ -77,12 +77,12 @@ final class MembershipPlanner implements Planner {
 
     /** Whether a member does not respond, or reports a problem. */
     private static boolean isUnavailable(ClusterState state, PeerId member) {
-        NodeReport said = state.reports().get(member);
+        NodeReport report = state.reports().get(member);
         return !member.equals(state.self())
                 && (state.silent().contains(member)
-                        || (said != null
-                                && (!said.isFrom(member)
-                                        || !said.state().problem().isEmpty())));
+                        || (report != null
+                                && (!report.isFrom(member)
+                                        || !report.state().problem().isEmpty())));
     }
 
     /** The regions record, updated from the current reports. */
@@ -113,10 +113,10 @@ final class MembershipPlanner implements Planner {
 
     /** A node's region as last reported, or else as stored. */
     private static String region(ClusterState state, PeerId node) {
-        NodeReport said = state.reports().get(node);
+        NodeReport report = state.reports().get(node);
         Joining joining = state.joining().get(node);
-        return said != null
-                ? said.state().region()
+        return report != null
+                ? report.state().region()
                 : joining != null && !joining.region().isEmpty()
                         ? joining.region()
                         : state.regions().of(node);

@@ -140,14 +140,15 @@ public final class MembershipService {
             return handler.apply(request).thenApply(ControlMessage::encode);
         }
         if (leader == null || leader.isEmpty() || request.wasForwarded()) {
-            return refused("no node leads the cluster now, so nothing was done: a majority has to be up and connected");
+            return refused(
+                    "the cluster has no leader, so nothing was done: a majority of the voters must be up and connected");
         }
         return request.forward(control, leader.getEndpoint()).exceptionallyCompose(failure -> {
             ServiceException refusal = RemoteShard.toServiceException(failure);
             return refusal.getCause() == null // the leader responded
                     ? CompletableFuture.failedFuture(refusal)
                     : refused(leader.getEndpoint()
-                            + ", which led the cluster, does not answer; try again in a few seconds");
+                            + ", the last known leader, does not respond; try again in a few seconds");
         });
     }
 
@@ -182,15 +183,15 @@ public final class MembershipService {
     /** Checks that the new node is the one at its address, which also opens the connection for replication. */
     private CompletableFuture<StateResponse> verifyAddress(PeerId next) {
         return control.ask(next.getEndpoint(), StateProtocol.STATE, StateRequest.from(membership.introduce()))
-                .thenApply(said -> {
-                    if (!said.report().isFrom(next)) {
+                .thenApply(report -> {
+                    if (!report.report().isFrom(next)) {
                         throw new ServiceException(
                                 Reason.UNAVAILABLE,
                                 next.getEndpoint()
                                         + " is in use by another node; start this one with "
                                         + "an empty --data and a --cluster-address of its own");
                     }
-                    return said;
+                    return report;
                 });
     }
 
@@ -199,7 +200,7 @@ public final class MembershipService {
      */
     private CompletableFuture<Boolean> removePredecessor(PeerId before) {
         OperatorRequests.requireRemovable(controller.state(), before);
-        return expel(before, " has come back without its data, and joins as a new member")
+        return expel(before, " has returned without its data and is joining as a new member")
                 .thenApply(removed -> false);
     }
 
@@ -298,16 +299,16 @@ public final class MembershipService {
     }
 
     /** Updates the shard map with compare-and-set, retrying if a controller step changes it concurrently. */
-    private CompletableFuture<ShardMap> updateShardMap(UnaryOperator<ShardMap> wish) {
+    private CompletableFuture<ShardMap> updateShardMap(UnaryOperator<ShardMap> change) {
         ShardMap now = shards.refresh();
-        ShardMap wanted = wish.apply(now);
+        ShardMap wanted = change.apply(now);
         return wanted.equals(now)
                 ? CompletableFuture.completedFuture(now)
                 : new ShardStep.SaveMap(wanted, "")
                         .execute(new LiveClusterOperations(shards, control))
                         .thenCompose(outcome -> outcome.result().done()
                                 ? CompletableFuture.completedFuture(shards.map())
-                                : updateShardMap(wish));
+                                : updateShardMap(change));
     }
 
     private CompletableFuture<Empty> makePrimary(String region) {

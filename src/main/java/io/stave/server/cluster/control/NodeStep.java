@@ -67,8 +67,8 @@ sealed interface NodeStep extends Step {
         public String message() {
             return member.getEndpoint()
                     + (votes
-                            ? " has the data, and votes from now on"
-                            : " has the data and does not vote, for it is not in the primary region");
+                            ? " has caught up and is now a voter"
+                            : " has the data but does not vote, because it is not in the primary region");
         }
     }
 

@@ -95,7 +95,7 @@ final class OperatorRequests {
         if (!known.contains(region)) {
             throw rejection(
                     known.isEmpty()
-                            ? "no node has named a region; start them with --region"
+                            ? "no node has a region; start the nodes with --region"
                             : "no node is in '" + region + "'; there are nodes in "
                                     + String.join(", ", new TreeSet<>(known)));
         }
@@ -110,7 +110,7 @@ final class OperatorRequests {
             throw rejection("all nodes in '" + region + "' are being removed; add one there first");
         }
         if (!state.majorityResponds(there)) {
-            throw rejection("most nodes in '" + region + "' must respond before they can vote, and "
+            throw rejection("a majority of the nodes in '" + region + "' must respond before they can vote, and "
                     + addresses(state.silent(there)) + " does not: start that first, or remove it");
         }
         return new NodeStep.SaveRegions(state.regions().withPrimary(region));

@@ -32,19 +32,19 @@ public final class Placement {
         /**
          * Describes a node from its report.
          *
-         * @param said null if it has not reported yet, in which case it keeps what it has
+         * @param report null if it has not reported yet, in which case it keeps what it has
          * @param answers whether it currently responds
          */
-        public static Node of(String name, @Nullable NodeReport said, boolean answers) {
-            if (said == null) {
+        public static Node of(String name, @Nullable NodeReport report, boolean answers) {
+            if (report == null) {
                 return new Node(name, "", MAX_WEIGHT, false);
             }
-            boolean isUsual = said.weight() < 1 || said.weight() > MAX_WEIGHT;
+            boolean isUsual = report.weight() < 1 || report.weight() > MAX_WEIGHT;
             return new Node(
                     name,
-                    said.zone(),
-                    isUsual ? 1 : said.weight(),
-                    answers && !said.state().shortOfSpace());
+                    report.zone(),
+                    isUsual ? 1 : report.weight(),
+                    answers && !report.state().shortOfSpace());
         }
     }
 

@@ -123,14 +123,14 @@ public final class QuorumRecovery {
                     all.stream().filter(node -> !found.containsKey(node)).toList();
             long voters =
                     home.member().voters().stream().filter(found::containsKey).count();
-            boolean areMost = voters > home.member().voters().size() / 2;
-            if (isLed && !areMost) {
-                throw rejection("more nodes have just failed; try again in a few seconds");
+            boolean hasMajority = voters > home.member().voters().size() / 2;
+            if (isLed && !hasMajority) {
+                throw rejection("the cluster has only just lost its quorum; try again in a few seconds");
             }
             if (!isLed
-                    && areMost
+                    && hasMajority
                     && home.contact().silentMillis() < ELECTION_WAIT_MILLIS
-                    && found.values().stream().allMatch(said -> epoch(said) == membership.epoch())) {
+                    && found.values().stream().allMatch(reported -> epoch(reported) == membership.epoch())) {
                 throw rejection(
                         "a majority of the voters responds and will elect a leader in a few seconds. If there is "
                                 + "none after half a minute, try again");
@@ -160,8 +160,8 @@ public final class QuorumRecovery {
     /** Refuses to drop an unknown node that is ahead of all known ones. It joined while this node was down. */
     private void requireNewest(Map<PeerId, NodeReport> known, Map<PeerId, NodeReport> all) {
         long newest = maxOf(known.values(), QuorumRecovery::applied);
-        all.forEach((node, said) -> {
-            if (epoch(said) == membership.epoch() && applied(said) > newest) {
+        all.forEach((node, reported) -> {
+            if (epoch(reported) == membership.epoch() && applied(reported) > newest) {
                 throw rejection(node.getEndpoint()
                         + " joined while this node was down and has newer data; run the command there");
             }
@@ -211,22 +211,22 @@ public final class QuorumRecovery {
                 .toList();
     }
 
-    private static <T> long maxOf(Collection<T> said, ToLongFunction<T> number) {
-        return said.stream().mapToLong(number).max().orElse(0);
+    private static <T> long maxOf(Collection<T> reported, ToLongFunction<T> number) {
+        return reported.stream().mapToLong(number).max().orElse(0);
     }
 
-    private static long epoch(NodeReport said) {
-        return said.node().epoch().number();
+    private static long epoch(NodeReport reported) {
+        return reported.node().epoch().number();
     }
 
-    private static long applied(NodeReport said) {
-        return said.state().applied();
+    private static long applied(NodeReport reported) {
+        return reported.state().applied();
     }
 
     private Loss loss(Map<PeerId, NodeReport> found, List<PeerId> lost) {
         Collection<NodeReport> reports = found.values();
         List<Integer> left = reports.stream()
-                .flatMap(said -> said.replicas().stream())
+                .flatMap(reported -> reported.replicas().stream())
                 .filter(replica -> replica.applied() > 0 && !replica.stopped())
                 .map(ShardState::number)
                 .toList();
@@ -249,21 +249,21 @@ public final class QuorumRecovery {
     /**
      * Starts a new epoch.
      *
-     * @param areMost whether the survivors are a quorum of the home group, and so elect a leader themselves
+     * @param hasMajority whether the survivors are a quorum of the home group, and so elect a leader themselves
      */
-    private CompletableFuture<?> startEpoch(Map<PeerId, NodeReport> found, List<PeerId> lost, boolean areMost) {
+    private CompletableFuture<?> startEpoch(Map<PeerId, NodeReport> found, List<PeerId> lost, boolean hasMajority) {
         Epochs own = membership.epochs();
         Epochs next = Epochs.latest(Stream.concat(
                         Stream.of(own),
                         found.values().stream()
-                                .map(said -> own.fromPeer(said.node().epoch()))))
+                                .map(reported -> own.fromPeer(reported.node().epoch()))))
                 .with(1 + Math.max(own.number(), maxOf(found.values(), QuorumRecovery::epoch)), NodeFile.names(lost));
         BeginEpoch begin = new BeginEpoch(NodeFile.names(List.copyOf(found.keySet())), next.info());
         return ask(found.keySet(), RecoveryProtocol.BEGIN_EPOCH, begin).thenCompose(begun -> {
             if (begun.size() < found.size()) {
                 throw rejection("a node has just failed; try again");
             }
-            if (areMost) {
+            if (hasMajority) {
                 return CompletableFuture.completedFuture(new Empty());
             }
             PeerId furthest = begun.entrySet().stream()
@@ -286,13 +286,13 @@ public final class QuorumRecovery {
         long epoch = next.number();
         membership.requireNotRemoved();
         if (epoch <= membership.epoch()) {
-            throw rejection("this node has already reached that epoch; try again");
+            throw rejection("this node is already part of that recovery or a later one; try again");
         }
         try {
             membership.enterEpoch(next, NodeFile.peers(request.members()));
             network.renew(authority.issue(home.context().self().getIp(), epoch));
         } catch (IOException e) {
-            throw rejection("this node cannot enter the new epoch: " + e.getMessage());
+            throw rejection("this node cannot join the recovered cluster: " + e.getMessage());
         }
         home.context().node().epoch().set(epoch);
         home.context().node().handOffs().expectLeaders();

@@ -26,8 +26,8 @@ final class RecoveryPlanner implements Planner {
             }
         }
         for (Part part : state.map().parts()) {
-            int looks = state.ticks(new ShardCondition(Kind.QUORUM_LOST, part.number()));
-            if (looks > 0 && looks % CONFIRM_TICKS == 0) {
+            int ticks = state.ticks(new ShardCondition(Kind.QUORUM_LOST, part.number()));
+            if (ticks > 0 && ticks % CONFIRM_TICKS == 0) {
                 List<PeerId> left = state.groups().survivors(part.number()).stream()
                         .map(ShardState::name)
                         .toList();

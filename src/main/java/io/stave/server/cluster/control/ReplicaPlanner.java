@@ -177,14 +177,14 @@ final class ReplicaPlanner implements Planner {
     /** Deletes orphaned replicas, and updates the members in the shard map. */
     private static @Nullable Step cleanUp(ClusterState state) {
         for (Map.Entry<ShardCondition, Integer> seen : state.lasting().entrySet()) {
-            ShardCondition symptom = seen.getKey();
-            PeerId replica = symptom.replica();
-            if (symptom.kind() == Kind.REPLICA_ORPHANED && replica != null && seen.getValue() >= CONFIRM_TICKS) {
+            ShardCondition condition = seen.getKey();
+            PeerId replica = condition.replica();
+            if (condition.kind() == Kind.REPLICA_ORPHANED && replica != null && seen.getValue() >= CONFIRM_TICKS) {
                 if (isAvoided(state, replica.getEndpoint()) && seen.getValue() % CONFIRM_TICKS != 0) {
                     continue; // The drop may never succeed, and must not block later steps.
                 }
                 return new ShardStep.ReplicaRequest(
-                        replica.getEndpoint(), ReplicaProtocol.DROP, symptom.shard(), replica);
+                        replica.getEndpoint(), ReplicaProtocol.DROP, condition.shard(), replica);
             }
         }
         ShardView groups = state.groups();

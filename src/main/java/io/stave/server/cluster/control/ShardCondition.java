@@ -65,9 +65,9 @@ record ShardCondition(Kind kind, int shard, @Nullable PeerId replica) {
 
     /** Whether a replica has stalled for so long that another node should take its place. */
     static boolean isStuck(Map<ShardCondition, Integer> lasting, ShardView groups, int shard, PeerId member) {
-        int looks = lasting.getOrDefault(new ShardCondition(Kind.REPLICA_STALLED, shard, member), 0);
+        int ticks = lasting.getOrDefault(new ShardCondition(Kind.REPLICA_STALLED, shard, member), 0);
         long timeouts = groups.voters(shard).contains(member) ? VOTER_TIMEOUTS : 1;
-        return looks >= timeouts * CatchUpTracker.TIMEOUT_SECONDS + CatchUpTracker.loadSeconds(groups, shard, member);
+        return ticks >= timeouts * CatchUpTracker.TIMEOUT_SECONDS + CatchUpTracker.loadSeconds(groups, shard, member);
     }
 
     /**
@@ -93,12 +93,12 @@ record ShardCondition(Kind kind, int shard, @Nullable PeerId replica) {
                 if (hasLostQuorum(part, groups, epochs)) {
                     found.add(new ShardCondition(Kind.QUORUM_LOST, part.number()));
                 }
-                found.forEach(symptom -> lasting.put(symptom, 1 + before.getOrDefault(symptom, 0)));
+                found.forEach(condition -> lasting.put(condition, 1 + before.getOrDefault(condition, 0)));
             }
         }
-        before.forEach((symptom, looks) -> {
-            if (symptom.kind() == Kind.NODE_AVOIDED && looks < AVOIDED_TICKS) {
-                lasting.put(symptom, looks + 1);
+        before.forEach((condition, ticks) -> {
+            if (condition.kind() == Kind.NODE_AVOIDED && ticks < AVOIDED_TICKS) {
+                lasting.put(condition, ticks + 1);
             }
         });
         for (Part part : map.shards()) {

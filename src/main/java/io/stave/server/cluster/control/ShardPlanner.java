@@ -66,8 +66,8 @@ final class ShardPlanner implements Planner {
                         new ShardStep.ForgetChild(part.parent(), part.number()),
                         new ShardStep.SaveMap(map.with(part.number(), Part::withoutParent), ""));
             }
-            int looks = state.ticks(new ShardCondition(Kind.NOT_CREATED, part.number()));
-            if (looks > 0 && looks % ELECTION_TICKS == 0) {
+            int ticks = state.ticks(new ShardCondition(Kind.NOT_CREATED, part.number()));
+            if (ticks > 0 && ticks % ELECTION_TICKS == 0) {
                 return new ShardStep.Split(
                         part.parent(),
                         part.number(),
@@ -99,7 +99,7 @@ final class ShardPlanner implements Planner {
         if (home.slots().count() > 0) {
             return new ShardStep.SaveMap(
                     map.beginSplit(home.number(), home.slots().from()),
-                    "the data of the cluster moves to a shard of its own");
+                    "sharding the cluster: moving all data into the first shard");
         }
         if (map.shards().size() >= map.wanted()) {
             return null;

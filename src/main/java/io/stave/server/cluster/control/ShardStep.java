@@ -61,7 +61,7 @@ sealed interface ShardStep extends Step {
                     .thenAccept(outcome -> {
                         if (!outcome.result().done()) {
                             throw new ServiceException(
-                                    Reason.UNAVAILABLE, "shard " + from + " does not have the slots " + slots);
+                                    Reason.UNAVAILABLE, "shard " + from + " does not own the slots " + slots);
                         }
                     });
         }

@@ -114,9 +114,9 @@ public final class LogClock {
      */
     synchronized void applied(long ofEntry) {
         if (!isLeader) {
-            long least = ofEntry + SLACK_MILLIS - monotonic();
-            offset = Math.max(offset, least);
-            safeOffset = Math.max(least, Math.min(safeOffset, least + WAIT_MILLIS));
+            long min = ofEntry + SLACK_MILLIS - monotonic();
+            offset = Math.max(offset, min);
+            safeOffset = Math.max(min, Math.min(safeOffset, min + WAIT_MILLIS));
         }
     }
 
@@ -134,12 +134,12 @@ public final class LogClock {
      * has nothing but its own wall clock, which may be wrong.
      */
     synchronized void advanceTo(long ofEntry) {
-        long least = ofEntry + SLACK_MILLIS - monotonic();
+        long min = ofEntry + SLACK_MILLIS - monotonic();
         if (isLeader) {
-            offset = Math.max(offset, least);
+            offset = Math.max(offset, min);
             reached = Math.max(reached, ofEntry + SLACK_MILLIS);
         } else {
-            wallClockOffset = least;
+            wallClockOffset = min;
         }
     }
 

@@ -52,7 +52,7 @@ public final class RaftRpc implements RaftRpcFactory {
 
     @Override
     public RpcServer createRpcServer(Endpoint at, @Nullable ConfigHelper<RpcServer> helper) {
-        throw new UnsupportedOperationException("a server needs the certificates of its node");
+        throw new UnsupportedOperationException("the RPC server requires the node's certificates");
     }
 
     /** The RPC client of one JRaft node. It gets the network from the node's options. */
@@ -138,7 +138,9 @@ public final class RaftRpc implements RaftRpcFactory {
                 Endpoint to, Object request, @Nullable InvokeContext context, InvokeCallback callback, long millis) {
             if (request instanceof RequestVoteRequest && !network().isIntroduced(to)) {
                 callback.complete(
-                        null, new RemotingException("this node has not yet checked what " + to + " remembers of it"));
+                        null,
+                        new RemotingException("not exchanging votes with " + to
+                                + " until it confirms that this node has lost no state"));
                 return;
             }
             if (request instanceof AppendEntriesRequest append && options().isAbandoned(append.getPeerId())) {

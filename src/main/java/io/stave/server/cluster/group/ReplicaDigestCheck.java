@@ -125,7 +125,7 @@ public final class ReplicaDigestCheck {
                     .newThread(() -> compute(index, data))
                     .start();
         } catch (ServiceException e) {
-            LOG.log(Level.WARNING, "this node's data was not compared with its peers': " + e.getMessage());
+            LOG.log(Level.WARNING, "cannot compare this node's data with that of its peers: " + e.getMessage());
         }
     }
 
@@ -140,7 +140,7 @@ public final class ReplicaDigestCheck {
             last = new Result(index, "");
         } catch (StaveException e) {
             last = new Result(index, "");
-            LOG.log(Level.INFO, "this node's data was not compared with its peers': " + e.getMessage());
+            LOG.log(Level.INFO, "cannot compare this node's data with that of its peers: " + e.getMessage());
         }
         work = pace.work;
     }
@@ -215,15 +215,15 @@ public final class ReplicaDigestCheck {
             return false;
         }
         int all = votes.values().stream().mapToInt(Integer::intValue).sum();
-        String most =
+        String mostCommon =
                 Collections.max(votes.entrySet(), Map.Entry.comparingByValue()).getKey();
-        boolean decided = votes.getOrDefault(most, 0) > found.size() / 2;
+        boolean decided = votes.getOrDefault(mostCommon, 0) > found.size() / 2;
         if (!decided && (all < found.size() || votes.size() == 1)) {
             return false;
         }
         found.forEach((member, result) -> {
             if (result.index() == index && !result.digest().isEmpty()) {
-                Data data = decided && result.digest().equals(most) ? Data.EQUAL : Data.DIFFERENT;
+                Data data = decided && result.digest().equals(mostCommon) ? Data.EQUAL : Data.DIFFERENT;
                 Verdict before = verdict(member);
                 if (before.index() != index || before.data() != data) {
                     verdicts.put(member, new Verdict(data, index, now));

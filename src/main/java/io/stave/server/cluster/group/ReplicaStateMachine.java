@@ -133,7 +133,7 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
             }
             commit(answers);
         } catch (Throwable e) {
-            failure = "the log cannot be applied to the data: " + e.getMessage();
+            failure = "cannot apply the Raft log: " + e.getMessage();
             if (!(e instanceof StaveException) && !(e instanceof ServiceException)) {
                 LOG.log(Level.ERROR, "this replica cannot apply the log", e);
             }
@@ -190,7 +190,7 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
             replica.skipTo(lastIndex.getAsLong());
             context.node().workers().execute(() -> done.run(save(writer)));
         } catch (RuntimeException e) {
-            done.run(failed("no snapshot was taken", e));
+            done.run(failed("cannot take a snapshot", e));
         }
     }
 
@@ -213,7 +213,7 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
             if (e instanceof ServiceException refusal && refusal.reason() == ServiceException.Reason.DAMAGED) {
                 context.damaged(String.valueOf(e.getMessage()));
             }
-            return failed("no snapshot was taken", e);
+            return failed("cannot take a snapshot", e);
         }
     }
 

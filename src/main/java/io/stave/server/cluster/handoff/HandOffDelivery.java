@@ -121,7 +121,7 @@ public final class HandOffDelivery implements AutoCloseable {
                 });
             }
         } catch (ServiceException e) {
-            logOnce("cannot read this node's hand-offs: " + e.getMessage());
+            logOnce("cannot read the writes queued for the leader (hand-offs): " + e.getMessage());
         }
     }
 
@@ -203,7 +203,7 @@ public final class HandOffDelivery implements AutoCloseable {
                     if (failure != null && !closed) {
                         LOG.log(
                                 Level.WARNING,
-                                "hand-offs are still pending: "
+                                "writes queued for the leader (hand-offs) are not delivered yet: "
                                         + RemoteShard.toServiceException(failure)
                                                 .getMessage());
                     }
@@ -276,7 +276,7 @@ public final class HandOffDelivery implements AutoCloseable {
             LOG.log(
                     Level.WARNING,
                     refused
-                            + " of this node's hand-offs were rejected as too late; 'stave cluster handoffs' lists them");
+                            + " of the writes that this node queued while the leader was unreachable were rejected as too late; 'stave cluster handoffs' lists them");
         }
         boolean are = isSettled;
         return finishOnceApplied(applied).thenApply(forgotten -> are);
@@ -311,8 +311,8 @@ public final class HandOffDelivery implements AutoCloseable {
     /** The time up to which a peer has settled all its hand-offs, if it responds. */
     private long settledBy(String name) {
         PeerId taker = PeerId.parsePeer(name);
-        Long said = taker == null ? null : others.settled(taker);
-        return said == null ? HandOffTracker.UNSETTLED : said;
+        Long report = taker == null ? null : others.settled(taker);
+        return report == null ? HandOffTracker.UNSETTLED : report;
     }
 
     private boolean isMember(String name) {

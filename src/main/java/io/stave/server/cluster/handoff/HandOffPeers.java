@@ -40,8 +40,8 @@ public interface HandOffPeers extends ControlClient, ControlServer {
 
             @Override
             public @Nullable Long settled(PeerId node) {
-                NodeReport said = members.reportOf(node);
-                return said == null ? null : said.settled();
+                NodeReport report = members.reportOf(node);
+                return report == null ? null : report.settled();
             }
 
             @Override

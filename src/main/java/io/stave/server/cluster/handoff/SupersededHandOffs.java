@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class SupersededHandOffs {
 
     /** The on-disk queue can be far larger than the heap. Beyond this limit, reads see the replica's value. */
-    private static final long MAX_BYTES = HeapBudget.OVERTAKEN_WRITES.bytes();
+    private static final long MAX_BYTES = HeapBudget.SUPERSEDED_HAND_OFFS.bytes();
 
     private static final int OVERHEAD = 1_024;
     private static final int RETRY_DELAY_MILLIS = 1_000;

@@ -38,10 +38,10 @@ final class ClusterStatus {
                 .forEach(peer -> {
                     PeerState known = peer.getValue();
                     NodeReport refused = known.refused;
-                    NodeReport said = refused == null ? known.report : refused;
+                    NodeReport reported = refused == null ? known.report : refused;
                     all.add(describe(
                             peer.getKey(),
-                            said == null ? EMPTY : said,
+                            reported == null ? EMPTY : reported,
                             refused == null && known.hasResponded() && known.responds(),
                             entries - known.entriesAhead,
                             millis - known.millisAhead));
@@ -62,33 +62,34 @@ final class ClusterStatus {
 
     private MemberState describe(PeerId member, NodeReport report, boolean answers, long behind, long behindMillis) {
         Verdict verdict = context.comparison().verdict(member);
-        MemberState said = report.state();
-        String refusal = report.name().isEmpty() ? "" : context.node().forms().refusal(said.release(), report.forms());
+        MemberState reported = report.state();
+        String refusal =
+                report.name().isEmpty() ? "" : context.node().forms().refusal(reported.release(), report.forms());
         return new MemberState(
                 member.getEndpoint().toString(),
                 answers,
-                answers && said.leads(),
-                said.term(),
-                said.applied(),
+                answers && reported.leads(),
+                reported.term(),
+                reported.applied(),
                 behind,
                 behindMillis,
                 context.node().clock().ahead(member),
-                said.usedBytes(),
-                said.freeBytes(),
-                said.shortOfSpace(),
+                reported.usedBytes(),
+                reported.freeBytes(),
+                reported.shortOfSpace(),
                 verdict.data(),
                 verdict.time(),
                 refusal.isEmpty() ? report.problem() : "this node " + refusal,
-                said.http(),
-                said.redis(),
-                said.release(),
-                said.replicas(),
-                answers ? said.ledReplicas() : 0,
-                said.handOffs(),
-                said.refusedHandOffs(),
-                said.region(),
+                reported.http(),
+                reported.redis(),
+                reported.release(),
+                reported.replicas(),
+                answers ? reported.ledReplicas() : 0,
+                reported.handOffs(),
+                reported.refusedHandOffs(),
+                reported.region(),
                 votes.test(member),
-                answers ? said.warning() : "",
-                refusal.isEmpty() ? said.participation() : Participation.REFUSED);
+                answers ? reported.warning() : "",
+                refusal.isEmpty() ? reported.participation() : Participation.REFUSED);
     }
 }

@@ -149,7 +149,7 @@ public final class LocalMembership {
     }
 
     /** Asks a random peer about this node. */
-    private void askPeer(ControlRpc<Candidate, MemberStatus> question, Consumer<MemberStatus> then) {
+    private void askPeer(ControlRpc<Candidate, MemberStatus> call, Consumer<MemberStatus> then) {
         // The members in a new node's file may have left since.
         List<PeerId> others = Stream.concat(file.members().stream(), known().stream())
                 .filter(other -> !other.getEndpoint().equals(file.self().getEndpoint()))
@@ -161,7 +161,7 @@ public final class LocalMembership {
         asking = true;
         PeerId next = others.get(ThreadLocalRandom.current().nextInt(others.size()));
         Candidate self = new Candidate(file.self().toString(), file.replaced(), region, FeatureVersions.LATEST);
-        var unused = control.ask(next.getEndpoint(), question, self)
+        var unused = control.ask(next.getEndpoint(), call, self)
                 .whenCompleteAsync(
                         (answer, failure) -> {
                             if (answer != null) {
@@ -189,7 +189,7 @@ public final class LocalMembership {
         List<Endpoint> members = known().stream().map(PeerId::getEndpoint).toList();
         for (PeerId node : NodeFile.peers(epochs().allLost())) {
             if (!members.contains(node.getEndpoint())) {
-                var unused = exchangeEpochs(node).thenAccept(said -> NodeFile.peers(said.members()).stream()
+                var unused = exchangeEpochs(node).thenAccept(report -> NodeFile.peers(report.members()).stream()
                         .filter(other -> !members.contains(other.getEndpoint()))
                         .forEach(other -> {
                             var unusedReply = exchangeEpochs(other);

@@ -23,7 +23,7 @@ import java.util.List;
  * @param zone its failure domain; empty if none is configured
  * @param weight its share of the data, relative to other nodes
  * @param replicas its replicas of shards
- * @param calm whether it holds no hand-offs (writes queued for an unreachable leader) and is not about to accept any
+ * @param quiet whether it holds no hand-offs (writes queued for an unreachable leader) and is not about to accept any
  * @param settled the log time up to which none of its hand-offs is still pending
  * @param forms the highest feature version that it supports, see {@link FeatureVersions}
  */
@@ -38,7 +38,7 @@ public record NodeReport(
         String zone,
         long weight,
         List<ShardState> replicas,
-        boolean calm,
+        boolean quiet,
         long settled,
         int forms)
         implements ControlMessage {
@@ -59,7 +59,7 @@ public record NodeReport(
                         "weight", weight,
                         "shards", replicas.stream().map(ShardState::encode).toList()),
                 node.encode(),
-                Fields.of("calm", calm, "settled", settled));
+                Fields.of("calm", quiet, "settled", settled));
     }
 
     public static NodeReport decode(Struct fields) {

@@ -80,7 +80,7 @@ final class PeerState {
     /** The age of its report that it accepts no hand-offs; the maximum value if it has reported otherwise. */
     long quietReportAgeNanos() {
         NodeReport last = report;
-        return last != null && last.calm() ? System.nanoTime() - polledAt : Long.MAX_VALUE;
+        return last != null && last.quiet() ? System.nanoTime() - polledAt : Long.MAX_VALUE;
     }
 
     /** Its status in the home group, for a {@link GroupMonitor}. */

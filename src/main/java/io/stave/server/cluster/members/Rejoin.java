@@ -62,7 +62,7 @@ public final class Rejoin {
             String forgotten = detectLostState(
                     node, authority, new PeerMemory(root, node.self().toString(), run, Map::of));
             if (!forgotten.isEmpty()) {
-                LOG.log(Level.ERROR, "this node joins the cluster again as a new member because " + forgotten);
+                LOG.log(Level.ERROR, "this node is rejoining the cluster as a new member because " + forgotten);
                 NodeDirectory.markStateLost(root);
             }
         }

@@ -61,11 +61,11 @@ public record StartHistory(long number, List<Long> ids) {
     }
 
     /** Whether this history lacks a start that a peer remembers. */
-    boolean isMissing(StartHistory heard) {
-        long since = number - heard.number;
+    boolean isMissing(StartHistory remembered) {
+        long since = number - remembered.number;
         return since < 0
-                || (heard.number > 0
+                || (remembered.number > 0
                         && since < ids.size()
-                        && !ids.get((int) since).equals(heard.ids.get(0)));
+                        && !ids.get((int) since).equals(remembered.ids.get(0)));
     }
 }

@@ -169,12 +169,12 @@ public final class Freshness {
         Deadline deadline = Deadline.in(millis, machine);
         Map<PeerId, CompletableFuture<Boolean>> members = new HashMap<>();
         for (PeerId peer : here.members()) {
-            Supplier<CompletableFuture<Attempt<PeerId>>> question = peer.equals(here.self())
+            Supplier<CompletableFuture<Attempt<PeerId>>> call = peer.equals(here.self())
                     ? () -> catchUp().thenApply(result -> result.map(replica -> peer))
                     : () -> client.isUpToDate(peer).thenApply(is -> is ? Attempt.done(peer) : Attempt.retry());
             members.put(
                     peer,
-                    Retry.until(deadline, question, () -> new ServiceException(Reason.OUTCOME_UNKNOWN, "timed out"))
+                    Retry.until(deadline, call, () -> new ServiceException(Reason.OUTCOME_UNKNOWN, "timed out"))
                             .handle((reply, failure) -> failure == null));
         }
         return members;

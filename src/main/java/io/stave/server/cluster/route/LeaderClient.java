@@ -172,7 +172,7 @@ public final class LeaderClient {
                 ? null
                 : new ServiceException(
                         Reason.VALUE_TOO_LONG,
-                        "a cluster takes at most " + MAX_ENTRY_BYTES + " bytes in one transaction, but this one has "
+                        "a cluster accepts at most " + MAX_ENTRY_BYTES + " bytes in one transaction, but this one has "
                                 + transaction.length + "; send less at a time");
     }
 
@@ -207,7 +207,7 @@ public final class LeaderClient {
             CompletableFuture<Attempt<Outcome>> result, long millis, int extensions) {
         CompletableFuture<Attempt<Outcome>> limited = result.copy();
         machine.completeOnTimeout(
-                limited, millis, Attempt.failed(Proposal.unknown("no majority has confirmed it in time")));
+                limited, millis, Attempt.failed(Proposal.unknown("a quorum did not acknowledge it in time")));
         return limited.thenCompose(known -> !result.isDone() && extensions > 0 && client.isSending()
                 ? withTimeout(result, millis, extensions - 1)
                 : limited);

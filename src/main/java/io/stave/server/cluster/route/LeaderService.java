@@ -34,7 +34,7 @@ public final class LeaderService {
 
     private final Supplier<RaftMember> member;
     private final Freshness freshness;
-    private final ProcedureLocks turns;
+    private final ProcedureLocks locks;
 
     /** The number of accepted transactions that have not completed. */
     private final AtomicInteger inFlight = new AtomicInteger();
@@ -45,12 +45,12 @@ public final class LeaderService {
      * Creates the service.
      *
      * @param member supplies the local member; throws if its data cannot be trusted
-     * @param turns orders writes after the scripts that hold their keys
+     * @param locks orders writes after the scripts that hold their keys
      */
-    LeaderService(Supplier<RaftMember> member, Freshness freshness, ProcedureLocks turns) {
+    LeaderService(Supplier<RaftMember> member, Freshness freshness, ProcedureLocks locks) {
         this.member = member;
         this.freshness = freshness;
-        this.turns = turns;
+        this.locks = locks;
     }
 
     /** Whether the peer is this node's member. */
@@ -120,7 +120,7 @@ public final class LeaderService {
         } catch (ServiceException e) {
             return CompletableFuture.completedFuture(encode(Attempt.failed(e)));
         }
-        return turns.afterScripts(transaction, () -> encode(accept(entry, transaction)));
+        return locks.afterScripts(transaction, () -> encode(accept(entry, transaction)));
     }
 
     /**

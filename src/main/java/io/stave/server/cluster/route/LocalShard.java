@@ -55,7 +55,7 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
     private final LeaderService service;
     private final LeaderClient toLeader;
     private final MemberSupervisor supervisor;
-    private final ProcedureLocks turns = new ProcedureLocks();
+    private final ProcedureLocks locks = new ProcedureLocks();
     private final ProcedureClient calls;
     private final ExpirySync expiries;
 
@@ -90,7 +90,7 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
         this.check = check;
         this.client = client;
         this.freshness = new Freshness(client, context.node(), this::trusted);
-        this.service = new LeaderService(this::trusted, freshness, turns);
+        this.service = new LeaderService(this::trusted, freshness, locks);
         this.toLeader = new LeaderClient(client, context.node(), () -> trusted().leader(), service);
         this.supervisor = new MemberSupervisor(context, starter, toLeader::execute, disconnect);
         this.expiries = new ExpirySync(context, toLeader::execute);
@@ -245,7 +245,7 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
                     ? read(consistency, replica -> replica.get(transaction, safeNow()), deadline)
                     : get(transaction, deadline);
         }
-        return turns.afterScripts(transaction, () -> write(transaction, consistency, deadline));
+        return locks.afterScripts(transaction, () -> write(transaction, consistency, deadline));
     }
 
     private CompletableFuture<Outcome> write(
@@ -298,8 +298,8 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
         }
 
         @Override
-        public ProcedureLocks turns() {
-            return turns;
+        public ProcedureLocks locks() {
+            return locks;
         }
 
         @Override
@@ -352,10 +352,10 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
     }
 
     @Override
-    public <T> CompletableFuture<T> ask(ShardQuery<T> question, Consistency consistency, Deadline deadline) {
+    public <T> CompletableFuture<T> ask(ShardQuery<T> query, Consistency consistency, Deadline deadline) {
         Executor on =
-                question.isFullScan() ? context.node().scans() : context.node().workers();
-        return source(consistency, deadline).thenCompose(replica -> question.executeAsync(replica, on));
+                query.isFullScan() ? context.node().scans() : context.node().workers();
+        return source(consistency, deadline).thenCompose(replica -> query.executeAsync(replica, on));
     }
 
     @Override

@@ -239,24 +239,24 @@ public final class LocalShards implements AutoCloseable {
         LocalShard from = parent == GroupContext.HOME ? home : open.get(parent);
         if (from != null) {
             try {
-                from.member().replica().offspring().forEach(offspring -> createChild(from, offspring));
+                from.member().replica().offspring().forEach(child -> createChild(from, child));
             } catch (ServiceException | OutOfMemoryError e) {
                 retryLater(from); // Its store is being reopened, or memory is short.
             }
         }
     }
 
-    private void createChild(LocalShard parent, ChildShard offspring) {
-        int number = offspring.group();
+    private void createChild(LocalShard parent, ChildShard child) {
+        int number = child.group();
         PeerId own = parent.context().self();
         Configuration members = new Configuration();
-        boolean isKnown = members.parse(String.join(",", offspring.members()));
+        boolean isKnown = members.parse(String.join(",", child.members()));
         if (!isKnown
                 || (!members.contains(own) && !members.getLearners().contains(own))
                 || !directories.neverExisted(number)) {
             return;
         }
-        boolean late = parent.member().replica().time() - offspring.time() > LATE_MILLIS;
+        boolean late = parent.member().replica().time() - child.time() > LATE_MILLIS;
         boolean led = isLed.test(number);
         if (late && !led && leaderChecks.merge(number, 1, Integer::sum) < MAX_LEADER_CHECKS) {
             retryLater(parent);
@@ -268,8 +268,8 @@ public final class LocalShards implements AutoCloseable {
                 new RaftLog(node.log().open(), number).deleteAll(); // Start empty; the leader sends a snapshot.
             } else {
                 parent.member().files().copyTo(ReplicaStateMachine.data(next));
-                ReplicaState.inherit(ReplicaStateMachine.data(next), offspring);
-                RaftMember.bootstrap(context(number, next, own), members, offspring.index());
+                ReplicaState.inherit(ReplicaStateMachine.data(next), child);
+                RaftMember.bootstrap(context(number, next, own), members, child.index());
             }
             LocalShard made = commitAndStart(number, own, next);
             if (made != null && parent.member().isLeader()) {

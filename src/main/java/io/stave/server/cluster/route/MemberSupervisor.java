@@ -218,7 +218,7 @@ public final class MemberSupervisor implements AutoCloseable {
             backoff = again ? Math.min(2 * backoff, MAX_BACKOFF_MILLIS) : MIN_BACKOFF_MILLIS;
             LOG.log(
                     Level.ERROR,
-                    "this node takes no part in the cluster for now and will resume automatically; its peers "
+                    "this node has temporarily stopped participating in the cluster and will resume automatically; its peers "
                             + "continue without it: " + failure);
         }
         long waited = TimeUnit.NANOSECONDS.toMillis(now - failed);
@@ -242,14 +242,14 @@ public final class MemberSupervisor implements AutoCloseable {
             closed = false;
             failure = "";
             started = nanos();
-            LOG.log(Level.INFO, "this node takes part in the cluster again");
+            LOG.log(Level.INFO, "this node is participating in the cluster again");
         } catch (RuntimeException e) {
             failed = nanos();
             backoff = Math.min(2 * backoff, MAX_BACKOFF_MILLIS);
             String why = String.valueOf(e.getMessage());
             if (!why.equals(failure)) {
                 failure = why;
-                LOG.log(Level.ERROR, "this node cannot take part in the cluster yet: " + why);
+                LOG.log(Level.ERROR, "this node cannot participate in the cluster yet: " + why);
             }
         }
     }
@@ -270,7 +270,7 @@ public final class MemberSupervisor implements AutoCloseable {
         try {
             DurableFiles.write(file, why);
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "cannot record the stop in " + file + ": " + e.getMessage());
+            LOG.log(Level.WARNING, "cannot record that the replica was stopped, in " + file + ": " + e.getMessage());
         }
     }
 

@@ -151,9 +151,9 @@ public final class RemoteShard implements ShardHandle {
     }
 
     @Override
-    public <T> CompletableFuture<T> ask(ShardQuery<T> question, Consistency consistency, Deadline deadline) {
-        long millis = question.isFullScan() ? SCAN_TIMEOUT_MILLIS : RESPONSE_TIMEOUT_MILLIS;
-        return read(ShardClient.QUERY, consistency, question.encode(), millis, deadline, question::readResult);
+    public <T> CompletableFuture<T> ask(ShardQuery<T> query, Consistency consistency, Deadline deadline) {
+        long millis = query.isFullScan() ? SCAN_TIMEOUT_MILLIS : RESPONSE_TIMEOUT_MILLIS;
+        return read(ShardClient.QUERY, consistency, query.encode(), millis, deadline, query::readResult);
     }
 
     @Override

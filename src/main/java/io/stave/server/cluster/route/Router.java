@@ -180,11 +180,11 @@ public final class Router {
 
     /** Sends a query to every data shard. */
     private <T> CompletableFuture<List<T>> queryAllShards(
-            Function<Slots, ShardQuery<T>> question, Consistency consistency) {
+            Function<Slots, ShardQuery<T>> query, Consistency consistency) {
         return retryIfMoved(deadline -> {
             List<CompletableFuture<T>> answers = new ArrayList<>();
             for (Part part : shards.map().shards()) {
-                answers.add(shards.shard(part.number()).ask(question.apply(part.slots()), consistency, deadline));
+                answers.add(shards.shard(part.number()).ask(query.apply(part.slots()), consistency, deadline));
             }
             return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
                     .thenApply(
@@ -192,8 +192,8 @@ public final class Router {
         });
     }
 
-    public CompletableFuture<Long> sum(Function<Slots, ShardQuery<Long>> question, Consistency consistency) {
-        return queryAllShards(question, consistency)
+    public CompletableFuture<Long> sum(Function<Slots, ShardQuery<Long>> query, Consistency consistency) {
+        return queryAllShards(query, consistency)
                 .thenApply(all -> all.stream().mapToLong(Long::longValue).sum());
     }
 

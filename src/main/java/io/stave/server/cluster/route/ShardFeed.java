@@ -205,12 +205,12 @@ public final class ShardFeed implements Watchers.Source {
 
     /** Queries all shards, and again if one of them was split meanwhile. */
     private <T> CompletableFuture<Map<Part, T>> queryAllShards(
-            Deadline deadline, Function<Part, CompletableFuture<T>> question) {
+            Deadline deadline, Function<Part, CompletableFuture<T>> call) {
         return Retry.until(
                 deadline,
                 () -> {
                     Map<Part, CompletableFuture<T>> answers = new LinkedHashMap<>();
-                    shards.refresh().shards().forEach(part -> answers.put(part, question.apply(part)));
+                    shards.refresh().shards().forEach(part -> answers.put(part, call.apply(part)));
                     return CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new))
                             .handle((done, failure) -> {
                                 if (failure != null

@@ -44,7 +44,7 @@ public interface ShardHandle {
     /** The shard's reachability, which {@link #execute} checks at {@link Consistency#ONE}. */
     GroupReachability contact();
 
-    <T> CompletableFuture<T> ask(ShardQuery<T> question, Consistency consistency, Deadline deadline);
+    <T> CompletableFuture<T> ask(ShardQuery<T> query, Consistency consistency, Deadline deadline);
 
     /** Opens a chunked value returned by {@link #get} or {@link #execute}. */
     Download open(Value value);

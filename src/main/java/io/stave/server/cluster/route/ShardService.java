@@ -113,8 +113,8 @@ public final class ShardService implements RpcProcessor<BytesValue> {
     }
 
     private static <T> CompletableFuture<byte[]> answer(
-            ShardHandle shard, ShardQuery<T> question, Consistency consistency) {
-        return shard.ask(question, consistency, deadline(shard)).thenApply(question::encode);
+            ShardHandle shard, ShardQuery<T> query, Consistency consistency) {
+        return shard.ask(query, consistency, deadline(shard)).thenApply(query::encode);
     }
 
     private static Deadline deadline(ShardHandle shard) {

@@ -107,8 +107,8 @@ public final class ShardView {
      * @param known the leader according to the local replica; null if there is none or it does not know
      */
     ShardInfo describe(Part part, @Nullable PeerId known) {
-        ShardState said = leaders.get(part.number());
-        PeerId leader = known == null && said != null ? said.name() : known;
+        ShardState report = leaders.get(part.number());
+        PeerId leader = known == null && report != null ? report.name() : known;
         boolean isKnown = !voters(part.number()).isEmpty();
         Set<String> nodes = new LinkedHashSet<>();
         if (leader != null) {

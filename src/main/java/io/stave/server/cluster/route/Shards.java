@@ -157,17 +157,17 @@ public final class Shards implements ShardSource, AutoCloseable {
     }
 
     /** Records the replica states that the responding nodes have reported. */
-    public void replicas(Map<Endpoint, List<ShardState>> said) {
-        replicas = said;
-        others = said.keySet().stream().filter(node -> !node.equals(self)).toList();
+    public void replicas(Map<Endpoint, List<ShardState>> report) {
+        replicas = report;
+        others = report.keySet().stream().filter(node -> !node.equals(self)).toList();
         for (LocalShard shard : here.all()) {
             // JRaft reports a lost leader only once, and only to voters.
             if (!shard.member().isVoter() || !shard.member().hasLeader()) {
-                forgetLostLeader(shard.context().number(), shard.context().leadership(), said);
+                forgetLostLeader(shard.context().number(), shard.context().leadership(), report);
             }
         }
         NodeContext node = home.context().node();
-        said.values().stream()
+        report.values().stream()
                 .flatMap(List::stream)
                 .filter(replica -> replica.leads()
                         && (replica.logTime() != 0 || node.clock().isKnown()))
@@ -193,11 +193,11 @@ public final class Shards implements ShardSource, AutoCloseable {
     }
 
     /** Otherwise the shard would appear to have a leader forever, and could never be recovered. */
-    private static void forgetLostLeader(int number, LeaderTracker known, Map<Endpoint, List<ShardState>> said) {
+    private static void forgetLostLeader(int number, LeaderTracker known, Map<Endpoint, List<ShardState>> report) {
         long term = known.term();
         PeerId leader = known.leader();
         if (leader != null
-                && said.getOrDefault(leader.getEndpoint(), List.of()).stream()
+                && report.getOrDefault(leader.getEndpoint(), List.of()).stream()
                         .noneMatch(
                                 replica -> replica.number() == number && (replica.leads() || replica.term() < term))) {
             known.onLeaderLost(term);

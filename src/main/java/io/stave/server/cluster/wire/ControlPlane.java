@@ -100,7 +100,8 @@ public final class ControlPlane implements ControlClient, ControlServer, RpcProc
         try {
             Function<Struct, CompletableFuture<Struct>> service = services.get(name(request));
             answer = service == null
-                    ? CompletableFuture.completedFuture(error("this release does not know '" + name(request) + "'"))
+                    ? CompletableFuture.completedFuture(
+                            error("this release does not support the request '" + name(request) + "'"))
                     : service.apply(request);
         } catch (RuntimeException e) {
             answer = CompletableFuture.failedFuture(e);

@@ -267,7 +267,7 @@ public final class PeerLink extends SimpleChannelInboundHandler<ByteBuf> {
         if (left > 0 && lane == Lane.DATA && calls.containsKey(number)) {
             call.timeout = timer.newTimeout(timeout -> expire(number, call, millis), left, TimeUnit.NANOSECONDS);
         } else {
-            end(number, null, new InvokeTimeoutException(to + " has not answered in " + millis + " ms"));
+            end(number, null, new InvokeTimeoutException(to + " did not respond within " + millis + " ms"));
         }
     }
 

@@ -244,7 +244,7 @@ public final class PeerNetwork implements AutoCloseable {
         }
         PeerLink link = new PeerLink(to, lane, timer, events);
         if (loops.isShuttingDown()) {
-            link.fail(new IOException("this node is being closed"));
+            link.fail(new IOException("this node is shutting down"));
             return link;
         }
         PeerLink other = links(lane).putIfAbsent(to, link);
@@ -285,7 +285,7 @@ public final class PeerNetwork implements AutoCloseable {
         if (Lane.of(request) == Lane.CONTROL || !control.isResponsive()) {
             Long lost = request instanceof AppendEntriesRequest ? dataLost.get(to) : null;
             if (lost != null && System.nanoTime() - lost < NO_HEARTBEATS_NANOS) {
-                callback.accept(null, new NotExecutedException("data does not reach " + to));
+                callback.accept(null, new NotExecutedException("the data connection to " + to + " is down"));
             } else {
                 control.call(address, request, nanos, millis, callback);
             }
@@ -500,7 +500,8 @@ public final class PeerNetwork implements AutoCloseable {
                 .childHandler(new ChannelInitializer<SocketChannel>() {
                     @Override
                     protected void initChannel(SocketChannel channel) {
-                        SslContext context = Objects.requireNonNull(asServer, "only a node listens");
+                        SslContext context =
+                                Objects.requireNonNull(asServer, "a client cannot accept peer connections");
                         build(channel, context.newHandler(channel.alloc()), handler.get());
                     }
                 })

@@ -83,17 +83,17 @@ public final class TransferThrottle implements SnapshotThrottle {
             return 0;
         }
         // For a small file, JRaft asks for the maximum size.
-        long most = Math.min(bytes, CHUNK_BYTES);
-        tokens -= most;
-        used += most;
+        long max = Math.min(bytes, CHUNK_BYTES);
+        tokens -= max;
+        used += max;
         return bytes;
     }
 
     private void adjustRate(long time) {
         long count = writes.sumThenReset();
         boolean isSlow = late.sumThenReset() * LATE_DIVISOR > count;
-        long least = minLatency.getThenReset();
-        baselineNanos = Math.min(baselineNanos, least);
+        long lowest = minLatency.getThenReset();
+        baselineNanos = Math.min(baselineNanos, lowest);
         // The link may carry less than the allowed rate.
         long sent = (long) ((double) used * SECOND_NANOS / time);
         used = 0;
@@ -102,7 +102,7 @@ public final class TransferThrottle implements SnapshotThrottle {
         } else if (rate > MIN_RATE && sent > MIN_RATE) {
             rate = Math.max(MIN_RATE, Math.min(rate, sent) * 3 / 4);
         } else {
-            baselineNanos = least; // Writes are this slow even with almost no transfer, so this is the new baseline.
+            baselineNanos = lowest; // Writes are this slow even with almost no transfer, so this is the new baseline.
         }
     }
 }

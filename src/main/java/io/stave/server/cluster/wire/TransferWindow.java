@@ -19,7 +19,7 @@ final class TransferWindow {
     /** The minimum number of samples per adjustment. A few slow responses often have causes other than the link. */
     private static final int MIN_SAMPLES = 16;
 
-    private final int most;
+    private final int max;
     private int size = 2 * MIN_SIZE;
     private boolean isTooLarge;
 
@@ -38,11 +38,11 @@ final class TransferWindow {
     /**
      * Creates a window.
      *
-     * @param most the maximum number of chunks that fit in memory
+     * @param max the maximum number of chunks that fit in memory
      * @param now a value of {@link System#nanoTime}
      */
-    TransferWindow(int most, long now) {
-        this.most = Math.max(MIN_SIZE, most);
+    TransferWindow(int max, long now) {
+        this.max = Math.max(MIN_SIZE, max);
         this.measured = now;
     }
 
@@ -78,7 +78,7 @@ final class TransferWindow {
             isTooLarge = true;
             size = Math.max(MIN_SIZE, size - size / 8 - 1);
         } else {
-            size = Math.min(most, isTooLarge ? size + size / 8 + 1 : 2 * size);
+            size = Math.min(max, isTooLarge ? size + size / 8 + 1 : 2 * size);
         }
     }
 }

@@ -177,17 +177,17 @@ public final class Exchange {
      * Calls the service and passes on the result. Retries for a limited time while the service is busy, since the
      * client could only resend everything. Each attempt rechecks permission, because a body may take hours to arrive.
      */
-    public <T> void callWithRetry(Supplier<CompletableFuture<T>> question, Consumer<T> next) {
-        callWithRetry(question, next, System.nanoTime() + WAIT_TIMEOUT_NANOS);
+    public <T> void callWithRetry(Supplier<CompletableFuture<T>> call, Consumer<T> next) {
+        callWithRetry(call, next, System.nanoTime() + WAIT_TIMEOUT_NANOS);
     }
 
-    private <T> void callWithRetry(Supplier<CompletableFuture<T>> question, Consumer<T> next, long until) {
+    private <T> void callWithRetry(Supplier<CompletableFuture<T>> call, Consumer<T> next, long until) {
         requirePermission();
-        CompletableFuture<T> result = question.get();
+        CompletableFuture<T> result = call.get();
         then(result.handle((value, failure) -> isBusy(failure)), busy -> {
             if (busy && !gone && System.nanoTime() - until < 0) {
                 long unused = context.owner()
-                        .setTimer(RETRY_DELAY_MILLIS, timer -> attempt(() -> callWithRetry(question, next, until)));
+                        .setTimer(RETRY_DELAY_MILLIS, timer -> attempt(() -> callWithRetry(call, next, until)));
             } else {
                 settle(result, next);
             }

@@ -65,7 +65,7 @@ final class Http2Limits extends Http2FrameListenerDecorator {
         frames++;
         if (!count()) {
             throw Http2Exception.streamError(
-                    stream, Http2Error.ENHANCE_YOUR_CALM, "there is no memory for more of this body");
+                    stream, Http2Error.ENHANCE_YOUR_CALM, "not enough memory to buffer the request body");
         }
         return taken;
     }

@@ -110,7 +110,7 @@ public final class SlowClients {
         LOG.log(
                 Level.INFO,
                 "aborted a request from " + client.connection().remoteAddress()
-                        + ": it held scarce memory for several seconds");
+                        + ": it held memory for several seconds while other clients needed it");
         client.end(exchange);
     }
 }

@@ -24,12 +24,12 @@ public record ByteRange(long from, long to) {
      * @throws HttpException if the range is not satisfiable
      */
     static @Nullable ByteRange of(String header, long length) {
-        Matcher form = SYNTAX.matcher(header);
-        if (length == 0 || !form.matches()) {
+        Matcher matcher = SYNTAX.matcher(header);
+        if (length == 0 || !matcher.matches()) {
             return null;
         }
-        String first = form.group(1);
-        String last = form.group(2);
+        String first = matcher.group(1);
+        String last = matcher.group(2);
         if (first.isEmpty()) {
             if (last.isEmpty()) {
                 return null;

@@ -99,12 +99,12 @@ public final class MultiKeyHandler {
      * {@return the prefix of a page that fits the byte limit} If the first value does not fit, only its length is
      * included.
      */
-    private static Page truncate(Page page, long most) {
+    private static Page truncate(Page page, long max) {
         long bytes = 0;
         int count = 0;
         for (Item item : page.items()) {
             bytes += bytes(item);
-            if (bytes > most) {
+            if (bytes > max) {
                 break;
             }
             count++;

@@ -56,11 +56,10 @@ public final class PageReader {
             boolean values,
             IntFunction<CompletableFuture<Page>> list,
             ObjLongConsumer<Page> next) {
-        long most =
-                values ? VALUES_MEMORY : Math.min(KEYS_MEMORY, limit * (long) (OVERHEAD + NamespacedKey.MAX_LENGTH));
-        boolean hasSpace = exchange.memory().tryReserve(most);
-        exchange.memory().free(hasSpace ? most : 0);
-        long taken = hasSpace ? most : Math.min(most, SMALL_PAGE_MEMORY);
+        long max = values ? VALUES_MEMORY : Math.min(KEYS_MEMORY, limit * (long) (OVERHEAD + NamespacedKey.MAX_LENGTH));
+        boolean hasSpace = exchange.memory().tryReserve(max);
+        exchange.memory().free(hasSpace ? max : 0);
+        long taken = hasSpace ? max : Math.min(max, SMALL_PAGE_MEMORY);
         int count = hasSpace ? limit : Math.min(limit, values ? 1 : SMALL_PAGE_KEYS);
         memory.await(exchange, taken, () -> {
             exchange.requirePermission(); // a listing may take hours

@@ -109,8 +109,8 @@ public final class StatusHandler {
     public void metrics(Exchange exchange) {
         runBlocking(
                 exchange,
-                shared.figures(),
-                figures -> exchange.send(200, PROMETHEUS, figures.getBytes(StandardCharsets.UTF_8)));
+                shared.metrics(),
+                metrics -> exchange.send(200, PROMETHEUS, metrics.getBytes(StandardCharsets.UTF_8)));
     }
 
     /** Serves the server's status. */
@@ -285,10 +285,10 @@ public final class StatusHandler {
     }
 
     /** Runs off the event loop, because some statistics are slow to compute. */
-    private <T> void runBlocking(Exchange exchange, Supplier<T> question, Consumer<T> answer) {
+    private <T> void runBlocking(Exchange exchange, Supplier<T> call, Consumer<T> answer) {
         CompletableFuture<T> result = new CompletableFuture<>();
         var unused =
-                vertx.executeBlocking(question::get, false).onComplete(result::complete, result::completeExceptionally);
+                vertx.executeBlocking(call::get, false).onComplete(result::complete, result::completeExceptionally);
         exchange.then(result, answer);
     }
 }

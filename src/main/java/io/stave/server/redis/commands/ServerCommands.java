@@ -168,7 +168,7 @@ final class ServerCommands {
             List<@Nullable RedisCommand> named = named(client, words);
             client.reply((nothing, out) -> {
                 out.array(named.size());
-                named.forEach(verb -> describe(verb, out));
+                named.forEach(definition -> describe(definition, out));
             });
         } else if (words.is(1, "DOCS")) {
             List<@Nullable RedisCommand> named = named(client, words);
@@ -178,7 +178,7 @@ final class ServerCommands {
         } else if (words.is(1, "LIST") && words.count() == 2) {
             client.reply((nothing, out) -> {
                 out.array(all.size());
-                all.forEach(verb -> out.bulk(verb.lowerCase()));
+                all.forEach(definition -> out.bulk(definition.lowerCase()));
             });
         } else if (words.is(1, "GETKEYS") && words.count() > 2) {
             List<byte[]> keys = keys(client.verbs().find(words, 2), words);
@@ -198,32 +198,32 @@ final class ServerCommands {
         }
         List<@Nullable RedisCommand> named = new ArrayList<>();
         for (int i = 2; i < words.count(); i++) {
-            RedisCommand verb = client.verbs().find(words, i);
-            named.add(verb == client.verbs().unknown() ? null : verb);
+            RedisCommand definition = client.verbs().find(words, i);
+            named.add(definition == client.verbs().unknown() ? null : definition);
         }
         return named;
     }
 
-    private static void describe(@Nullable RedisCommand verb, RespOutput out) {
-        if (verb == null) {
+    private static void describe(@Nullable RedisCommand definition, RespOutput out) {
+        if (definition == null) {
             out.nilArray();
             return;
         }
         out.array(10);
-        out.bulk(verb.lowerCase());
-        out.number(verb.arity);
+        out.bulk(definition.lowerCase());
+        out.number(definition.arity);
         out.set(1);
         out.simple(
-                switch (verb.group) {
+                switch (definition.group) {
                     case READ, READ_ALL -> "readonly";
                     case WRITE, WRITE_ALL -> "write";
                     case PUBLISH, SUBSCRIBE -> "pubsub";
                     case NO_AUTH -> "no_auth";
                     case SCRIPT, CONNECTION, SERVER, TRANSACTION -> "noscript";
                 });
-        out.number(verb.keys.first());
-        out.number(verb.keys.last());
-        out.number(verb.keys.step());
+        out.number(definition.keys.first());
+        out.number(definition.keys.last());
+        out.number(definition.keys.step());
         // ACL categories, tips, key specifications and subcommands.
         out.set(0);
         out.set(0);
@@ -233,32 +233,32 @@ final class ServerCommands {
 
     private static void document(List<@Nullable RedisCommand> named, RespOutput out) {
         out.map((int) named.stream().filter(Objects::nonNull).count());
-        for (RedisCommand verb : named) {
-            if (verb != null) {
-                out.bulk(verb.lowerCase());
+        for (RedisCommand definition : named) {
+            if (definition != null) {
+                out.bulk(definition.lowerCase());
                 out.map(2);
                 out.bulk("summary");
                 out.bulk("As in Redis; see the Stave documentation for differences.");
                 out.bulk("group");
-                out.bulk(verb.accessesNamespace() ? "generic" : "server");
+                out.bulk(definition.accessesNamespace() ? "generic" : "server");
             }
         }
     }
 
-    private static List<byte[]> keys(RedisCommand verb, CommandArgs words) {
+    private static List<byte[]> keys(RedisCommand definition, CommandArgs words) {
         int count = words.count() - 2;
-        if (verb.arity < 0 ? count < -verb.arity : count != verb.arity) {
+        if (definition.arity < 0 ? count < -definition.arity : count != definition.arity) {
             throw new ReplyException("ERR Invalid number of arguments specified for command");
         }
-        if (verb.keys.first() == 0) {
+        if (definition.keys.first() == 0) {
             throw new ReplyException("ERR The command has no key arguments");
         }
         List<byte[]> keys = new ArrayList<>();
-        int last = verb.keys.last() < 0 ? count + verb.keys.last() : verb.keys.last();
+        int last = definition.keys.last() < 0 ? count + definition.keys.last() : definition.keys.last();
         if (last >= count) {
             throw new ReplyException("ERR Invalid arguments specified for command");
         }
-        for (int i = verb.keys.first(); i <= last; i += verb.keys.step()) {
+        for (int i = definition.keys.first(); i <= last; i += definition.keys.step()) {
             keys.add(words.bytes(i + 2));
         }
         return keys;

@@ -164,8 +164,8 @@ public final class CommandArgs {
     }
 
     /** Returns a prefix of an argument as text, limited to the given number of bytes. */
-    public String prefix(int index, int most) {
-        int length = lengths[index] > MAX_BUFFERED_LENGTH ? 0 : Math.min(lengths[index], most);
+    public String prefix(int index, int max) {
+        int length = lengths[index] > MAX_BUFFERED_LENGTH ? 0 : Math.min(lengths[index], max);
         return new String(arrays[index], starts[index], length, StandardCharsets.UTF_8);
     }
 

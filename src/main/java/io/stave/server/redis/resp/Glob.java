@@ -156,15 +156,15 @@ public final class Glob {
     private int step(long[] places, int first, long[] next) {
         long carry = 0;
         int star = -1;
-        int least = -1;
+        int min = -1;
         for (int i = first; i < places.length; i++) {
             long before = places[i];
             long passed = before & next[i];
-            long now = passed << 1 | carry | (before & stars[i]);
+            long now = (passed << 1) | carry | (before & stars[i]);
             carry = passed >>> 63;
             places[i] = now;
             if (now != 0) {
-                least = least < 0 ? i : least;
+                min = min < 0 ? i : min;
                 star = (now & stars[i]) != 0 ? i : star;
             }
         }
@@ -173,6 +173,6 @@ public final class Glob {
             places[star] &= -Long.highestOneBit(places[star] & stars[star]);
             return star;
         }
-        return least;
+        return min;
     }
 }

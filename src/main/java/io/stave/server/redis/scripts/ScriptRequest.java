@@ -64,9 +64,9 @@ record ScriptRequest(
 
     static ScriptRequest decode(byte[] encoded) {
         try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(encoded))) {
-            byte form = in.readByte();
-            if (form != FORMAT) {
-                throw new IllegalArgumentException("unsupported script request format " + form);
+            byte format = in.readByte();
+            if (format != FORMAT) {
+                throw new IllegalArgumentException("unsupported script request format " + format);
             }
             byte[] body = in.readNBytes(in.readInt());
             boolean onlyReads = in.readBoolean();

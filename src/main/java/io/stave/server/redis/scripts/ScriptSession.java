@@ -50,8 +50,8 @@ final class ScriptSession extends RedisSession {
 
     /** Executes a command and writes its reply. */
     void run(CommandArgs words, boolean onlyReads, RespOutput out) {
-        RedisCommand verb = verbs().find(words, 0);
-        String refusal = rejection(verb, words, onlyReads);
+        RedisCommand definition = verbs().find(words, 0);
+        String refusal = rejection(definition, words, onlyReads);
         if (refusal != null) {
             out.error(refusal);
             return;
@@ -60,10 +60,10 @@ final class ScriptSession extends RedisSession {
         begin();
         TransactionQueue queue = Objects.requireNonNull(queue());
         try {
-            if (verb.accessesNamespace()) {
-                check(verb.right(), namespace());
+            if (definition.accessesNamespace()) {
+                check(definition.right(), namespace());
             }
-            verb.handler.run(this, words);
+            definition.handler.run(this, words);
             queue.writeOne(queue.commands().isEmpty() ? NOTHING : data.execute(queue.commands()), out);
             queue.afterCommit().forEach(action -> data.afterwards(words.cost(), action));
         } catch (ReplyException | ServiceException | AccessException e) {
@@ -74,17 +74,17 @@ final class ScriptSession extends RedisSession {
         }
     }
 
-    private @Nullable String rejection(RedisCommand verb, CommandArgs words, boolean onlyReads) {
-        if (verb == verbs().unknown()) {
+    private @Nullable String rejection(RedisCommand definition, CommandArgs words, boolean onlyReads) {
+        if (definition == verbs().unknown()) {
             return "ERR Unknown Redis command called from script";
         }
-        if (verb.arity < 0 ? words.count() < -verb.arity : words.count() != verb.arity) {
+        if (definition.arity < 0 ? words.count() < -definition.arity : words.count() != definition.arity) {
             return "ERR Wrong number of args calling Redis command from script";
         }
-        if (!verb.mayBeQueued() || verb.group == Group.SUBSCRIBE || verb.group == Group.SCRIPT) {
+        if (!definition.mayBeQueued() || definition.group == Group.SUBSCRIBE || definition.group == Group.SCRIPT) {
             return "ERR This Redis command is not allowed from script";
         }
-        return onlyReads && verb.right() != Right.READ
+        return onlyReads && definition.right() != Right.READ
                 ? "ERR Write commands are not allowed from read-only scripts."
                 : null;
     }
@@ -92,12 +92,12 @@ final class ScriptSession extends RedisSession {
     /** Returns whether the named command is permitted, or null if it does not exist. */
     @Nullable
     Boolean isPermitted(CommandArgs words) {
-        RedisCommand verb = verbs().find(words, 0);
-        if (verb == verbs().unknown()) {
+        RedisCommand definition = verbs().find(words, 0);
+        if (definition == verbs().unknown()) {
             return null;
         }
         try {
-            check(verb.right(), namespace());
+            check(definition.right(), namespace());
             return true;
         } catch (AccessException e) {
             return false;

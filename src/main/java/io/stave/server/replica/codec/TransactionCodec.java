@@ -327,9 +327,9 @@ public final class TransactionCodec {
     public static Stamped decode(ByteBuffer encoded) {
         ByteBuffer in = encoded.duplicate();
         try {
-            byte form = in.get();
-            if (form != FORMAT) {
-                throw new IllegalArgumentException("it has format " + form);
+            byte format = in.get();
+            if (format != FORMAT) {
+                throw new IllegalArgumentException("it has format " + format);
             }
             long time = in.getLong();
             int flags = in.get();

@@ -145,8 +145,9 @@ public final class ValueCodec {
     }
 
     private static ServiceException unreadable(ByteBuffer stored) {
-        String form = stored.hasRemaining() ? "format " + stored.get(stored.position()) : "no format";
+        String format = stored.hasRemaining() ? "format " + stored.get(stored.position()) : "no format";
         return new ServiceException(
-                Reason.DAMAGED, "the stored value has " + form + ", which this release does not know; use a newer one");
+                Reason.DAMAGED,
+                "the stored value has " + format + ", which this release does not know; use a newer one");
     }
 }

@@ -75,13 +75,13 @@ public final class FeedPosition {
 
     /** The version up to which all changes in these slots have been seen. */
     public long of(Slots slots) {
-        long least = versions[range(slots.from())];
+        long min = versions[range(slots.from())];
         for (int i = 0; i < from.length; i++) {
             if (from[i] > slots.from() && from[i] < slots.to()) {
-                least = Math.min(least, versions[i]);
+                min = Math.min(min, versions[i]);
             }
         }
-        return least;
+        return min;
     }
 
     /** Whether a reader at this position has a consistent view of each shard. */
@@ -174,7 +174,7 @@ public final class FeedPosition {
         FeedPosition position = parse(text);
         if (position.id != id) {
             throw new ChangesLostException(
-                    position.versions[0], "the cursor belongs to other data, or predates a restore");
+                    position.versions[0], "the cursor belongs to a different server or cluster, or predates a restore");
         }
         return position;
     }
@@ -195,10 +195,10 @@ public final class FeedPosition {
         bytes.limit(end);
         FeedPosition position;
         try {
-            byte form = bytes.get();
+            byte format = bytes.get();
             long found = bytes.getLong();
-            position = form == SIMPLE ? of(found, bytes.getLong()) : ranges(found, bytes);
-            if ((form != SIMPLE && form != RANGES) || bytes.hasRemaining() || !position.isValid()) {
+            position = format == SIMPLE ? of(found, bytes.getLong()) : ranges(found, bytes);
+            if ((format != SIMPLE && format != RANGES) || bytes.hasRemaining() || !position.isValid()) {
                 throw invalidCursor(text);
             }
         } catch (BufferUnderflowException e) {

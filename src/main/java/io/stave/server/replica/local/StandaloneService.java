@@ -77,7 +77,7 @@ public final class StandaloneService implements KeyValueService {
     private final ExecutorService workers;
     private final ScanExecutor scans;
     private final Housekeeping housekeeping = new Housekeeping();
-    private final ProcedureLocks turns = new ProcedureLocks();
+    private final ProcedureLocks locks = new ProcedureLocks();
     private final ProcedureRunner procedures = new ProcedureRunner();
     private final ProcedureRunner.Shard shard = new ProcedureRunner.Shard() {
         @Override
@@ -91,8 +91,8 @@ public final class StandaloneService implements KeyValueService {
         }
 
         @Override
-        public ProcedureLocks turns() {
-            return turns;
+        public ProcedureLocks locks() {
+            return locks;
         }
 
         @Override
@@ -173,7 +173,7 @@ public final class StandaloneService implements KeyValueService {
     }
 
     private CompletableFuture<Outcome> append(ServiceTransaction transaction) {
-        return turns.afterScripts(transaction, () -> log.append(transaction));
+        return locks.afterScripts(transaction, () -> log.append(transaction));
     }
 
     /**
@@ -204,15 +204,15 @@ public final class StandaloneService implements KeyValueService {
         Stave store = Stave.open(directory, options.clock(clock));
         try {
             Replica.awaitKeydir(store);
-            byte[] form = store.get(MARKER.stored());
-            if (form == null) {
+            byte[] format = store.get(MARKER.stored());
+            if (format == null) {
                 // A restored cluster backup holds a replica's data.
                 if (store.stats().keys() > 0 && ReplicaState.of(store).index() == 0) {
                     throw new ServiceException(
                             Reason.UNAVAILABLE,
-                            "the store in " + directory + " has data of a program that uses the "
-                                    + "library, which the server does not serve; choose another directory with --data, and "
-                                    + "migrate the data with 'stave export' and the server's batches");
+                            "the store in " + directory + " was written through the embedded "
+                                    + "library and cannot be served; choose another directory with --data, and "
+                                    + "migrate the data with 'stave export' and the server's batch API");
                 }
                 if (ReplicaState.of(store).behind() != 0) {
                     store.close();
@@ -220,7 +220,7 @@ public final class StandaloneService implements KeyValueService {
                     return openStore(directory, options);
                 }
                 long unused = store.put(MARKER.stored(), FORMAT);
-            } else if (form.length != 1 || form[0] != FORMAT[0]) {
+            } else if (format.length != 1 || format[0] != FORMAT[0]) {
                 throw new ServiceException(
                         Reason.UNAVAILABLE,
                         "the store in " + directory + " was written by a newer server; use that one");

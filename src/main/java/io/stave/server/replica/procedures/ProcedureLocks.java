@@ -86,9 +86,9 @@ public final class ProcedureLocks {
             return owner == null && (!alone || users == 0);
         }
 
-        void take(Lock turn, boolean alone) {
+        void take(Lock lock, boolean alone) {
             users++;
-            owner = alone ? turn : null;
+            owner = alone ? lock : null;
         }
     }
 
@@ -106,12 +106,12 @@ public final class ProcedureLocks {
      * @param start called once the lock is held, possibly immediately
      */
     void alone(Collection<NamespacedKey> keys, boolean everything, Consumer<Lock> start) {
-        Lock turn = new Lock(keys, true, everything, start);
+        Lock lock = new Lock(keys, true, everything, start);
         synchronized (this) {
             procedures++;
-            enter(turn);
+            enter(lock);
         }
-        startIfFree(turn);
+        startIfFree(lock);
     }
 
     /**
@@ -147,18 +147,18 @@ public final class ProcedureLocks {
      * @return null if it would have to wait
      */
     synchronized @Nullable Lock join(Collection<NamespacedKey> keys, Lock earlier) {
-        Lock turn = new Lock(keys, true, false, earlier.start);
-        for (NamespacedKey key : turn.keys) {
+        Lock lock = new Lock(keys, true, false, earlier.start);
+        for (NamespacedKey key : lock.keys) {
             KeyQueue line = line(key);
             boolean isOwn = line.owner != null && line.owner.first == earlier.first;
-            if (!line.waiting.isEmpty() || (!isOwn && !line.isFree(turn.hasAlone(key)))) {
+            if (!line.waiting.isEmpty() || (!isOwn && !line.isFree(lock.hasAlone(key)))) {
                 return null;
             }
         }
-        turn.keys.forEach(key -> line(key).take(turn, turn.hasAlone(key)));
-        turn.first = earlier.first;
+        lock.keys.forEach(key -> line(key).take(lock, lock.hasAlone(key)));
+        lock.first = earlier.first;
         procedures++;
-        return turn;
+        return lock;
     }
 
     private boolean waitsOnlyFor(Lock first, Lock next) {
@@ -187,16 +187,17 @@ public final class ProcedureLocks {
         }
         CompletableFuture<T> done = new CompletableFuture<>();
         long bytes = write.bytes() + OVERHEAD;
-        Lock turn = new Lock(keys(write), false, false, own -> runWrite(own, bytes, call, done));
+        Lock lock = new Lock(keys(write), false, false, own -> runWrite(own, bytes, call, done));
         synchronized (this) {
             if (waitingBytes > 0 && waitingBytes + bytes > MAX_WAITING_BYTES) {
                 return CompletableFuture.failedFuture(new ServiceException(
-                        Reason.BUSY, "too many writes wait for scripts with the same keys; nothing was written"));
+                        Reason.BUSY,
+                        "too many writes are waiting for keys that scripts have locked; nothing was written"));
             }
             waitingBytes += bytes;
-            enter(turn);
+            enter(lock);
         }
-        startIfFree(turn);
+        startIfFree(lock);
         return done;
     }
 
@@ -209,7 +210,7 @@ public final class ProcedureLocks {
     }
 
     private <T extends @Nullable Object> void runWrite(
-            Lock turn, long bytes, Supplier<CompletableFuture<T>> call, CompletableFuture<T> done) {
+            Lock lock, long bytes, Supplier<CompletableFuture<T>> call, CompletableFuture<T> done) {
         synchronized (this) {
             waitingBytes -= bytes;
         }
@@ -220,7 +221,7 @@ public final class ProcedureLocks {
             called = CompletableFuture.failedFuture(e);
         }
         var unused = called.whenComplete((answer, failure) -> {
-            turn.end();
+            lock.end();
             if (failure == null) {
                 done.complete(answer);
             } else {
@@ -229,34 +230,34 @@ public final class ProcedureLocks {
         });
     }
 
-    private void enter(Lock turn) {
-        turn.missing = 1; // held back until all keys are requested
-        for (NamespacedKey key : turn.keys) {
+    private void enter(Lock lock) {
+        lock.missing = 1; // held back until all keys are requested
+        for (NamespacedKey key : lock.keys) {
             KeyQueue line = line(key);
-            boolean alone = turn.hasAlone(key);
+            boolean alone = lock.hasAlone(key);
             if (line.waiting.isEmpty() && line.isFree(alone)) {
-                line.take(turn, alone);
+                line.take(lock, alone);
             } else {
-                line.waiting.add(turn);
-                turn.missing++;
+                line.waiting.add(lock);
+                lock.missing++;
             }
         }
     }
 
-    private void startIfFree(Lock turn) {
+    private void startIfFree(Lock lock) {
         boolean isFree;
         synchronized (this) {
-            isFree = --turn.missing == 0;
+            isFree = --lock.missing == 0;
         }
         if (isFree) {
-            turn.start.accept(turn);
+            lock.start.accept(lock);
         }
     }
 
-    private void leave(Lock turn) {
+    private void leave(Lock lock) {
         List<Lock> next = new ArrayList<>();
         synchronized (this) {
-            for (NamespacedKey key : turn.keys) {
+            for (NamespacedKey key : lock.keys) {
                 KeyQueue line = line(key);
                 line.owner = --line.users == 0 ? null : line.owner;
                 for (Lock first = line.waiting.peek();
@@ -272,7 +273,7 @@ public final class ProcedureLocks {
                     lines.remove(key);
                 }
             }
-            procedures -= turn.alone ? 1 : 0;
+            procedures -= lock.alone ? 1 : 0;
         }
         next.forEach(one -> one.start.accept(one));
     }

@@ -67,7 +67,7 @@ public final class ProcedureRunner implements AutoCloseable {
         long now();
 
         /** The shard's key locks. */
-        ProcedureLocks turns();
+        ProcedureLocks locks();
 
         /**
          * Commits a transaction through the log. A {@linkplain ServiceTransaction#onlyReads read-only} one is served
@@ -102,7 +102,7 @@ public final class ProcedureRunner implements AutoCloseable {
         Procedure served = procedure;
         if (served == null) {
             return CompletableFuture.failedFuture(
-                    new ServiceException(Reason.UNAVAILABLE, "this node is starting, and runs no scripts yet"));
+                    new ServiceException(Reason.UNAVAILABLE, "this node is starting and cannot run scripts yet"));
         }
         ClientCalls running = new ClientCalls(served, calls, shard);
         running.begin();
@@ -150,15 +150,15 @@ public final class ProcedureRunner implements AutoCloseable {
         void begin() {
             answers.clear();
             isAnswered = false;
-            shard.turns().alone(keys, times >= ATTEMPTS_BEFORE_EXCLUSIVE, this);
+            shard.locks().alone(keys, times >= ATTEMPTS_BEFORE_EXCLUSIVE, this);
         }
 
         @Override
-        public void accept(Lock turn) {
+        public void accept(Lock lock) {
             try {
-                threads.execute(() -> new CommitGroup(shard).run(this, turn));
+                threads.execute(() -> new CommitGroup(shard).run(this, lock));
             } catch (RejectedExecutionException e) {
-                turn.end();
+                lock.end();
                 done.completeExceptionally(busy("too many scripts are queued"));
             }
         }
@@ -218,16 +218,16 @@ public final class ProcedureRunner implements AutoCloseable {
         private final Shard shard;
         private final long began = System.nanoTime();
         private final List<ClientCalls> all = new ArrayList<>();
-        private final List<Lock> turns = new ArrayList<>();
+        private final List<Lock> locks = new ArrayList<>();
         private long answered;
 
         CommitGroup(Shard shard) {
             this.shard = shard;
         }
 
-        void run(ClientCalls first, Lock turn) {
+        void run(ClientCalls first, Lock lock) {
             if (began - first.begun > TIMEOUT_NANOS) {
-                turn.end();
+                lock.end();
                 first.done.completeExceptionally(busy("timed out waiting for other requests on the same keys"));
                 return;
             }
@@ -236,12 +236,12 @@ public final class ProcedureRunner implements AutoCloseable {
                 draft = shard.replica().draft(shard.now());
                 answered += first.runOne(draft);
             } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
-                turn.end();
+                lock.end();
                 first.done.completeExceptionally(ServiceException.refusal(e));
                 return;
             }
             all.add(first);
-            turns.add(turn);
+            locks.add(lock);
             try {
                 if (!first.separate) {
                     runNext(first, draft);
@@ -258,7 +258,7 @@ public final class ProcedureRunner implements AutoCloseable {
         }
 
         private boolean isFull(TransactionDraft draft) {
-            return turns.size() == MAX_GROUP_CALLS
+            return locks.size() == MAX_GROUP_CALLS
                     || draft.bytes() + answered > MAX_GROUP_BYTES
                     || System.nanoTime() - began > MAX_GROUP_NANOS;
         }
@@ -266,12 +266,12 @@ public final class ProcedureRunner implements AutoCloseable {
         /** Runs a client's following calls. */
         private void runNext(ClientCalls running, TransactionDraft draft) {
             while (running.hasNext() && !isFull(draft)) {
-                Lock turn = shard.turns()
-                        .join(running.calls.get(running.answers.size()).keys(), turns.get(turns.size() - 1));
-                if (turn == null) {
+                Lock lock = shard.locks()
+                        .join(running.calls.get(running.answers.size()).keys(), locks.get(locks.size() - 1));
+                if (lock == null) {
                     return;
                 }
-                turns.add(turn);
+                locks.add(lock);
                 if (!runHurried(running, draft)) {
                     return;
                 }
@@ -291,20 +291,20 @@ public final class ProcedureRunner implements AutoCloseable {
 
         private void runFollowers(TransactionDraft draft) {
             while (!isFull(draft)) {
-                Lock turn = shard.turns().follower(turns.get(turns.size() - 1));
-                turn = turn == null ? shard.turns().follower(turns.get(0)) : turn;
-                if (turn == null) {
+                Lock lock = shard.locks().follower(locks.get(locks.size() - 1));
+                lock = lock == null ? shard.locks().follower(locks.get(0)) : lock;
+                if (lock == null) {
                     return;
                 }
-                ClientCalls next = (ClientCalls) turn.start();
+                ClientCalls next = (ClientCalls) lock.start();
                 if (!runHurried(next, draft)) {
                     next.separate = true;
-                    turn.end(); // the group still holds the keys, so it queues again
+                    lock.end(); // the group still holds the keys, so it queues again
                     next.begin();
                     return;
                 }
                 all.add(next);
-                turns.add(turn);
+                locks.add(lock);
                 runNext(next, draft);
                 next.endRun(draft);
             }
@@ -329,7 +329,7 @@ public final class ProcedureRunner implements AutoCloseable {
             var unused = applied.whenComplete((outcome, failure) -> {
                 if (failure == null && !outcome.applied()) {
                     again(transaction.requirements().get(outcome.failed()).key());
-                } else if (failure != null && turns.size() > 1 && !isUnknown(failure)) {
+                } else if (failure != null && locks.size() > 1 && !isUnknown(failure)) {
                     all.forEach(running -> running.separate = true);
                     again(null);
                 } else {
@@ -344,7 +344,7 @@ public final class ProcedureRunner implements AutoCloseable {
         }
 
         private void again(@Nullable NamespacedKey changed) {
-            turns.forEach(Lock::end);
+            locks.forEach(Lock::end);
             all.forEach(running -> running.again(changed));
         }
 
@@ -359,7 +359,7 @@ public final class ProcedureRunner implements AutoCloseable {
         }
 
         private void answer(@Nullable Throwable failure) {
-            turns.forEach(Lock::end);
+            locks.forEach(Lock::end);
             for (ClientCalls running : all) {
                 if (failure == null) {
                     running.done.complete(List.copyOf(running.answers));

@@ -85,7 +85,7 @@ class OperatorRequestsTest {
     @Test
     void unreachableRegionCannotBecomePrimary() {
         ClusterModel cluster = new ClusterModel(3);
-        assertRejected("no node has named a region", () -> OperatorRequests.makePrimary(cluster.state(), "eu"));
+        assertRejected("no node has a region", () -> OperatorRequests.makePrimary(cluster.state(), "eu"));
         cluster.nodeRegions.putAll(Map.of(node(1), "us", node(2), "us", node(3), "eu"));
         List<Step> unused = cluster.settle(new MembershipPlanner());
         assertRejected("there are nodes in eu, us", () -> OperatorRequests.makePrimary(cluster.state(), "mars"));

@@ -88,6 +88,6 @@ class ReplicaStateMachineTest {
         assertEquals(2, rolledBack);
         assertEquals(0, replica.applied());
         assertFalse(proposal.result().isDone());
-        assertTrue(machine.failure().contains("cannot be applied"), machine.failure());
+        assertTrue(machine.failure().contains("cannot apply the Raft log"), machine.failure());
     }
 }

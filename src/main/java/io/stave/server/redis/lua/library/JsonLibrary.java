@@ -134,7 +134,7 @@ final class JsonLibrary {
 
     /** Returns the largest key if all keys are positive integers, 0 for an empty table, and -1 otherwise. */
     static int arrayLength(LuaState run, LuaTable table, int @Nullable [] count) {
-        double most = 0;
+        double max = 0;
         int found = 0;
         for (Object[] next = BaseLibrary.next(run, table, NIL);
                 next[0] != NIL;
@@ -142,12 +142,12 @@ final class JsonLibrary {
             if (!(next[0] instanceof Double key) || key < 1 || key != Math.rint(key) || key > Integer.MAX_VALUE) {
                 return -1;
             }
-            most = Math.max(most, key);
+            max = Math.max(max, key);
             found++;
         }
         if (count != null) {
             count[0] = found;
         }
-        return (int) most;
+        return (int) max;
     }
 }

@@ -56,18 +56,18 @@ final class MathLibrary {
             return new Object[] {number / Math.pow(2, exponent), (double) exponent};
         });
         LuaFunction.add(library, "max", (run, with) -> {
-            double most = with.number(1);
+            double max = with.number(1);
             for (int i = 2; i <= with.count(); i++) {
-                most = with.number(i) > most ? with.number(i) : most;
+                max = with.number(i) > max ? with.number(i) : max;
             }
-            return LuaFunction.values(most);
+            return LuaFunction.values(max);
         });
         LuaFunction.add(library, "min", (run, with) -> {
-            double least = with.number(1);
+            double min = with.number(1);
             for (int i = 2; i <= with.count(); i++) {
-                least = with.number(i) < least ? with.number(i) : least;
+                min = with.number(i) < min ? with.number(i) : min;
             }
-            return LuaFunction.values(least);
+            return LuaFunction.values(min);
         });
         LuaFunction.add(library, "random", (run, with) -> LuaFunction.values(random(run, with)));
         LuaFunction.add(library, "randomseed", (run, with) -> {
@@ -94,12 +94,12 @@ final class MathLibrary {
         if (with.count() > 2) {
             throw run.error("wrong number of arguments");
         }
-        int least = with.count() == 1 ? 1 : with.integer(1);
-        int most = with.integer(with.count());
-        if (least > most) {
+        int min = with.count() == 1 ? 1 : with.integer(1);
+        int max = with.integer(with.count());
+        if (min > max) {
             throw with.badArgument(with.count(), "interval is empty");
         }
-        return Math.floor(random * ((double) most - least + 1)) + least;
+        return Math.floor(random * ((double) max - min + 1)) + min;
     }
 
     /** Redis's random number generator, so that a given seed yields the same sequence. */

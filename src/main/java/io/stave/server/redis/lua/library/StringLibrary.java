@@ -205,13 +205,13 @@ final class StringLibrary {
         if (!(by instanceof LuaString || by instanceof LuaTable || by instanceof LuaFunction)) {
             throw with.badArgument(3, "string/function/table expected");
         }
-        int most = with.integer(4, text.length() + 1);
+        int max = with.integer(4, text.length() + 1);
         boolean isAnchored = pattern.length() > 0 && pattern.at(0) == '^';
         LuaPattern matcher = new LuaPattern(run, text, pattern);
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         int place = 0;
         int count = 0;
-        while (count < most) {
+        while (count < max) {
             int end = matcher.match(place, isAnchored ? 1 : 0);
             if (end >= 0) {
                 count++;

@@ -25,13 +25,13 @@ final class TableLibrary {
             throw run.error("'setn' is obsolete");
         });
         LuaFunction.add(library, "maxn", (run, with) -> {
-            double most = 0;
+            double max = 0;
             Object[] next = BaseLibrary.next(run, with.table(1), NIL);
             while (next[0] != NIL) {
-                most = next[0] instanceof Double number ? Math.max(most, number) : most;
+                max = next[0] instanceof Double number ? Math.max(max, number) : max;
                 next = BaseLibrary.next(run, with.table(1), next[0]);
             }
-            return LuaFunction.values(most);
+            return LuaFunction.values(max);
         });
         LuaFunction.add(library, "insert", TableLibrary::insert);
         LuaFunction.add(library, "remove", TableLibrary::remove);
