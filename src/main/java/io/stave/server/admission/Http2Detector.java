@@ -8,7 +8,6 @@ import io.netty.handler.codec.http.DefaultHttpRequest;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.concurrent.Future;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -34,9 +33,9 @@ final class Http2Detector extends ChannelInboundHandlerAdapter {
     private @Nullable Future<?> timeout;
 
     @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // nothing waits for the close
     public void channelActive(ChannelHandlerContext context) {
-        Callable<?> close = context::close;
-        timeout = context.executor().schedule(close, TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        timeout = context.executor().schedule(() -> context.close(), TIMEOUT_SECONDS, TimeUnit.SECONDS);
         context.fireChannelActive();
     }
 

@@ -365,10 +365,11 @@ public final class PeerLink extends SimpleChannelInboundHandler<ByteBuf> {
     }
 
     /** Closes the connection because the peer does not respond. */
+    @SuppressWarnings("FutureReturnValueIgnored") // nothing waits for the close
     void disconnect() {
         closedLocally = true;
         fail(new IOException(to + " does not answer"));
-        var unused = ready.thenApply(Channel::close);
+        var unused = ready.thenAccept(Channel::close);
     }
 
     /** Fails all pending calls. The next call gets a new link. */
