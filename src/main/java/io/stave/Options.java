@@ -218,7 +218,8 @@ public final class Options {
      * rolling upgrade, this defers compression until every process that reads the store's files supports it.
      *
      * @param compression how merges store values
-     * @param ready called whenever a merge is planned or started; must be thread-safe and must not block
+     * @param ready called whenever a merge is planned or started, and once per second while it returns false; must be
+     *     thread-safe and must not block
      * @return a copy with this setting
      * @since 0.4
      */

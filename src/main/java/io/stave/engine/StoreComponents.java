@@ -200,7 +200,14 @@ public final class StoreComponents {
         MergeRateLimiter limiter = new MergeRateLimiter(
                 options.mergePolicy(), latency, NanoClock.SYSTEM, controller::engaged, merger::awaited, Thread::yield);
         this.backgroundMerge = new BackgroundMerge(
-                writing, options, merger, inputs, controller, limiter, NanoClock.SYSTEM, this::sweep);
+                writing,
+                options,
+                merger,
+                inputs,
+                controller,
+                limiter,
+                NanoClock.SYSTEM,
+                () -> Math.min(sweep(), compression.recheckNanos()));
         this.changes = new StoreChanges.Store(
                 manifestEditor.storeId(),
                 new WriterChangeSource(

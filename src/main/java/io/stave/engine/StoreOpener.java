@@ -66,7 +66,7 @@ public final class StoreOpener {
             Reserve reserve = Reserve.open(directory);
             Recovery.Recovered recovered = recover(context, reserve);
             components = new StoreComponents(context, lock, reserve, recovered);
-            start(components, recovered);
+            start(components, recovered, context.options());
             if (context.options().keepChanges() != null) {
                 components.changes.source().follow(); // records retention in the MANIFEST for read-only stores
             }
@@ -103,7 +103,7 @@ public final class StoreOpener {
     }
 
     /** Starts background work. */
-    private static void start(StoreComponents components, Recovery.Recovered recovered) {
+    private static void start(StoreComponents components, Recovery.Recovered recovered, Options options) {
         components.space.refill();
         components.sealer.cleanUpAfterOpen(recovered.left(), recovered.withoutHint());
         components.load.start(new LoadCompletion(components, recovered));
@@ -114,6 +114,7 @@ public final class StoreOpener {
         components.statsFile.start();
         // After a deferred load, only the merge thread knows whether there is anything to do.
         if (deferred
+                || options.compression() != null // it may not be ready yet
                 || components.segments.list().stream()
                         .anyMatch(segment -> segment.earliestExpiry() != Segment.NO_EXPIRY)) {
             components.backgroundMerge.wakeToSweep();

@@ -2,12 +2,14 @@ package io.stave.engine.merge;
 
 import io.stave.Compression;
 import io.stave.Options;
+import io.stave.engine.common.Worker;
 import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.LiveSegments;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Decides whether merges compress, which segments they must convert, and with which dictionary. Only merges compress,
@@ -19,6 +21,8 @@ public final class CompressionPolicy {
 
     /** The ratio assumed for sizing a dictionary, before the real one is known. */
     private static final int TYPICAL_RATIO = 3;
+
+    private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Options options;
     private final StoreDirectory directory;
@@ -40,6 +44,14 @@ public final class CompressionPolicy {
         return (setting != null && options.compressionReady().getAsBoolean())
                 ? setting == Compression.ZSTD
                 : anyCompressed(segments.list());
+    }
+
+    /**
+     * The longest time that the merge thread may sleep. Nothing wakes it when the setting becomes ready, so it polls
+     * until then. Call this before planning, or a change in between would be missed.
+     */
+    public long recheckNanos() {
+        return options.compressionReady().getAsBoolean() ? Worker.UNTIL_WOKEN : RECHECK_NANOS;
     }
 
     static boolean anyCompressed(List<Segment> segments) {

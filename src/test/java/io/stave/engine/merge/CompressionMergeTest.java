@@ -18,11 +18,13 @@ import io.stave.engine.StoreInternals;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.support.Background;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** Tests when merges compress and decompress, with which dictionary, and what that does to the files. */
@@ -138,6 +140,27 @@ class CompressionMergeTest extends CompressedStores {
             ready.set(true);
             store.merge();
             assertEquals(1, compressedSegments(directory).size());
+        }
+    }
+
+    @Test
+    void idleStoreStartsToCompressOnceItIsReady() {
+        try (Stave store = open(DEFAULT)) {
+            putDocuments(store, 1, 0, 100);
+        }
+        AtomicBoolean ready = new AtomicBoolean();
+        AtomicInteger checks = new AtomicInteger();
+        Options options = DEFAULT.mergePolicy(MergePolicy.automatic()).compression(Compression.ZSTD, () -> {
+            boolean result = ready.get();
+            checks.incrementAndGet();
+            return result;
+        });
+        try (Stave store = Engine.open(directory.afterCrash(CrashState.everything()), options, false)) {
+            long before = store.stats().space().liveBytes();
+            Background.await(() -> checks.get() > 2); // the merge thread has planned its first pass
+            ready.set(true);
+            Background.await(() -> store.stats().space().liveBytes() < before * 3 / 4);
+            assertContents(store);
         }
     }
 
