@@ -36,6 +36,7 @@ import org.rocksdb.RocksDB;
  *
  * <p>All files are in the page cache, and one thread reads. RocksDB runs twice: with its default block cache of 32 MiB,
  * and with one that holds all data decompressed. The stores take turns, and the median of their turns is reported.
+ * {@link CompressionCacheBench} then reads the same documents with a limited page cache.
  */
 public final class CompressionBench {
 
@@ -66,6 +67,7 @@ public final class CompressionBench {
         bench.addRocksDb(32);
         bench.addRocksDb(256);
         bench.run();
+        CompressionCacheBench.run(bench.root, bench.values);
     }
 
     private void readPackages(BufferedReader in) throws IOException {
