@@ -11,8 +11,8 @@ import io.stave.engine.keydir.chronicle.ChronicleRequirements;
 import java.util.function.Consumer;
 
 /**
- * Selects the keydir implementation and owns its memory. A replaced table is freed through {@code retire} once its
- * readers have left, and all others by {@link #close}.
+ * Creates the keydir implementation that the options select, and owns its off-heap memory. A hash table that a resize
+ * has replaced is freed once no reader can still be using it, and all others by {@link #close}.
  */
 final class KeydirHandle {
 

@@ -7,7 +7,11 @@ import io.stave.engine.recovery.Recovery;
 import java.io.IOException;
 import java.util.List;
 
-/** Finishes recovery after a background keydir load. A small store performs these steps during the open. */
+/**
+ * Runs the steps of recovery that have to wait until the keydir is loaded, such as deleting orphaned blobs and
+ * rebuilding missing hint files. A large store loads its keydir in the background; a small one performs these steps
+ * during the open.
+ */
 final class LoadCompletion implements KeydirLoad.Observer {
 
     private final StoreComponents store;

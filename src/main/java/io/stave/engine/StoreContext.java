@@ -10,7 +10,7 @@ import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.Reclaimer;
 
 /**
- * The dependencies of a store that exist before recovery runs.
+ * The dependencies that are created before recovery runs, and from which the other components of a store are built.
  *
  * @param inline whether background work runs on the calling threads, which makes simulations deterministic
  */

@@ -19,7 +19,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The change feed source for a store that this process has open for writing. */
+/** Supplies the change feed of a store that this process has open for writing. */
 final class WriterChangeSource implements ChangeSource {
 
     private final ReadPath reads;

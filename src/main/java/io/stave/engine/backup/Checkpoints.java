@@ -28,9 +28,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Takes checkpoints of an open store.
  *
- * <p>The write leader captures the point in time between two groups, after fsyncing and rolling the log. Every segment
- * then contains only earlier records, in complete batches, and will not be appended to. The files are pinned against
- * merges and sealed in the background as after any roll, so writers wait only for one fsync and one roll.
+ * <p>The point in time is captured between two group commits, after fsyncing the log and switching to a new segment.
+ * Every segment then contains only earlier records, in complete batches, and will not be appended to. The files are
+ * protected from deletion by merges and are sealed in the background as usual, so writers wait only for one fsync and
+ * one segment switch.
  */
 public final class Checkpoints {
 

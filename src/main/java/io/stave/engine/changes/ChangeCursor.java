@@ -25,12 +25,14 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The change feed cursor, which turns the windows of a {@link ChangeSearch} into changes. It pins no files: if a merge
- * replaces a segment, it searches again from the last change.
+ * The implementation of a change feed cursor. It returns the records that a {@link ChangeSearch} finds, one window (a
+ * bounded range of sequences) at a time. It pins no files: if a merge replaces a segment, it searches again from the
+ * last change.
  *
- * <p>The position advances with every record. The version advances only where the consumer holds a consistent state of
- * the store: at the head of the log, and at the end of a batch while the consumer is <em>exact</em>, meaning that it
- * has missed no write other than those superseded within the same window.
+ * <p>The cursor tracks two sequences. The <em>position</em>, where it resumes, advances with every record. The
+ * <em>version</em> advances only when the changes returned so far add up to a consistent state of the store. That is
+ * the case at the end of the log, and at the end of a batch if the cursor is <em>exact</em>: it has skipped no write
+ * other than those superseded within the same window.
  */
 final class ChangeCursor implements Changes.Cursor {
 

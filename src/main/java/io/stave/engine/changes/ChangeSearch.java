@@ -19,7 +19,8 @@ import org.agrona.collections.LongHashSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the records after a given sequence in ascending order, one bounded window at a time, at linear total cost.
+ * For the change feed, finds the records after a given sequence number in ascending order. It returns them in
+ * <i>windows</i> of bounded size, and the total cost is linear in the number of records.
  *
  * <p>Merged segments overlap and are not sorted by sequence, but they consist of long ascending runs. Each segment's
  * hint is therefore read once to split it into {@linkplain Zone zones}: byte ranges, each with its lowest pending

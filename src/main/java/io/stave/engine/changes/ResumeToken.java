@@ -9,7 +9,8 @@ import java.util.zip.CRC32C;
  * The cursor state behind {@link io.stave.Changes.Cursor#token()}. It is encoded in URL-safe Base64 as a u8 format, the
  * components in order as u64, and a CRC32C, so that a mistyped token cannot skip changes.
  *
- * @param epoch the id that the store's {@link io.stave.engine.format.manifest.History} has for {@code witness}
+ * @param epoch identifies the open of the store that wrote {@code witness}, to detect a diverged copy; see
+ *     {@code History}
  * @param witness the highest sequence that the consumer's state depends on
  * @param position every change up to this sequence was returned or is superseded by a later one
  * @param version the value of {@link io.stave.Changes.Cursor#version()}

@@ -1,7 +1,8 @@
 package io.stave.engine.disk;
 
 /**
- * Which writes are rejected, or soon will be, for lack of disk space. Once deletes are, only a merge can free space.
+ * How short of disk space a store is, in terms of the writes that are rejected or soon will be: none, puts, or deletes
+ * too. At the last level, only a merge can free space.
  */
 public enum DiskPressure {
     NONE,

@@ -6,7 +6,7 @@ import io.stave.engine.segments.LiveSegments;
 import java.util.List;
 
 /**
- * The amounts of disk space that are kept free, in bytes. {@link DiskSpace} explains why.
+ * The disk space that puts must leave free, in bytes, by what it is reserved for. See {@link DiskSpace}.
  *
  * @param merge for a merge's output, its hint and a MANIFEST
  * @param deletes for tombstones

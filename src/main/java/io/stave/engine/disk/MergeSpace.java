@@ -11,7 +11,7 @@ import java.util.Map;
 
 /**
  * Tracks the disk space that the running merge round has used for output and will free by deleting its inputs.
- * {@link DiskSpace} no longer has to keep the used part free. Thread-safe.
+ * {@link DiskSpace} subtracts the used part from the headroom that it reserves for merges. Thread-safe.
  */
 public final class MergeSpace {
 

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Maps files on Java 17 to 21 and unmaps them with {@code Unsafe.invokeCleaner}, which prints no warning on those
- * versions. A use after unmap crashes the JVM, so a mapping that was ever lent out is left to the garbage collector
- * (I9).
+ * versions. A use after unmap crashes the JVM, so a mapping whose memory was ever exposed to application code is left
+ * to the garbage collector (I9).
  */
 final class CleanerMapper implements Mapper {
 

@@ -5,8 +5,9 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
- * A mapping that lends copies, so that releasing it always unmaps the file. On Java 17 to 21 a lent view keeps the file
- * mapped until it is garbage collected, and Windows could neither truncate nor delete the file until then.
+ * A mapping that gives callers copies instead of views of its memory, so that releasing it always unmaps the file. On
+ * Java 17 to 21 a view keeps the file mapped until it is garbage collected, and Windows could neither truncate nor
+ * delete the file until then.
  */
 final class CopyingMapping implements Mapping {
 

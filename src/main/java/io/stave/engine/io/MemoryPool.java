@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pool of released private memory.
+ * A pool of released off-heap memory, which new keydir tables reuse.
  *
  * <p>First-touch page faults take microseconds on some virtual machines, and unmapping causes a TLB shootdown. Keydir
  * tables grow one after another, each by a quarter, so the next table needs the previous one's memory plus a few pages.

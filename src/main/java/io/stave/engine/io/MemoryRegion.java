@@ -3,7 +3,8 @@ package io.stave.engine.io;
 import java.nio.ByteBuffer;
 
 /**
- * A private mapping of which only a prefix is in use. The rest is reserved address space.
+ * A block of off-heap memory for a keydir table, allocated as a private mapping. Only a prefix is in use; the rest is
+ * reserved address space, so that a larger table can reuse the block.
  *
  * <p>Not thread-safe. It is owned by either its user or the {@link MemoryPool}.
  */

@@ -3,8 +3,9 @@ package io.stave.engine.io;
 import java.time.InstantSource;
 
 /**
- * A clock that makes a store keep expired values on disk, for a copy that will be opened at an earlier time. Readers do
- * not see those values. It is in this package so that both the engine and replicas can depend on it.
+ * A clock that also tells a store to keep expired values on disk, hidden from readers. A replica needs this when a copy
+ * of its store will be opened with an earlier clock reading, at which those values have not expired yet. It is in this
+ * package so that both the engine and replicas can depend on it.
  */
 public interface RetainingClock extends InstantSource {
 

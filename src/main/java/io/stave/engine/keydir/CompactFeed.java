@@ -1,7 +1,8 @@
 package io.stave.engine.keydir;
 
 /**
- * Buffers one thread's records by stripe, and passes them to a {@link CompactFiller} in batches.
+ * While the keydir is loaded, buffers one thread's records by stripe (a partition of the keydir), and passes them to a
+ * {@link CompactFiller} in batches.
  *
  * <p>Inserting records one at a time would cost a cache miss and a TLB miss each in a large store. A batch targets a
  * single stripe, 1/256 of the keydir, and its slots are all prefetched first, so that the misses overlap.

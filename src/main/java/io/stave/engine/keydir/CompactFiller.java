@@ -1,6 +1,9 @@
 package io.stave.engine.keydir;
 
-/** Fills a {@link CompactKeydir}. During the load, each slot takes 8 extra bytes for its record's sequence. */
+/**
+ * Loads records into a {@link CompactKeydir} when a store is opened. During the load, each slot takes 8 extra bytes for
+ * its record's sequence, which decides between records of the same key.
+ */
 public final class CompactFiller implements KeydirFiller<CompactKeydir> {
 
     private final CompactKeydir keydir;

@@ -1,6 +1,6 @@
 package io.stave.engine.keydir;
 
-/** One thread's handle for offering records to a {@link KeydirFiller}. Not thread-safe. */
+/** One thread's handle for passing records to a {@link KeydirFiller} while the keydir is loaded. Not thread-safe. */
 public interface RecordFeed {
 
     /** Receives the puts that were superseded. */

@@ -14,9 +14,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The serialized records of a {@code WriteGroup}, with an index by key. The heap memory is reused for later groups.
- * Between groups, a buffer that has grown is only weakly reachable, so a busy store rarely allocates and an idle one
- * retains nothing.
+ * The serialized records of one group commit ({@code WriteGroup}), with an index by key. The heap memory is reused for
+ * later groups. Between groups, a buffer that has grown is only weakly reachable, so a busy store rarely allocates and
+ * an idle one retains nothing.
  *
  * <p>The buffer starts with room for a sync marker. Checksums depend on the file offset and are filled in at append
  * time.

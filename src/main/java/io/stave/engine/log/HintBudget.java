@@ -10,9 +10,9 @@ import java.util.concurrent.CompletableFuture;
  * Bounds the records in unsealed segments, and with them the work of a close and of a recovery, whatever the size of
  * the store.
  *
- * <p>A segment ends when its hint would no longer fit into one sorted run: about 300,000 records with 16-byte keys.
- * Such a hint is written without reading the segment again, and a lookup in it reads one block. The writer stalls while
- * more than two such segments wait to be sealed.
+ * <p>The log switches to a new segment when the entries of its hint (its index file) could no longer be sorted in
+ * memory at once: about 300,000 records with 16-byte keys. Such a hint is written without reading the segment again,
+ * and a lookup in it reads one block. The writer stalls while more than two such segments wait to be sealed.
  *
  * <p>Used by the leader of the write path only.
  */

@@ -13,8 +13,9 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <ul>
  *   <li>For {@code Durability.interval}, it syncs when the interval of the oldest unsynced write has elapsed.
- *   <li>When writers go idle, it syncs their last writes, in any mode, and appends a sync marker. Readers in other
- *       processes see only what a marker covers, and the next group that would carry one may be hours away.
+ *   <li>When writers go idle, it syncs their last writes, in any mode, and appends a sync marker. The marker records
+ *       how far the log is durable. Readers in other processes see only what a marker covers, and the next write that
+ *       would carry one may be hours away.
  * </ul>
  */
 public final class PeriodicSync {

@@ -21,7 +21,8 @@ import java.util.Set;
 import java.util.function.LongConsumer;
 
 /**
- * Repoints the keydir to a merge's copies, for keys that still point to the originals (I7).
+ * After a merge has copied records, updates the keydir to point to the copies. Keys that were overwritten or deleted
+ * meanwhile are left alone (I7).
  *
  * <p>Keys and offsets come from the output's hint, which is much smaller than the segment, or from the segment itself
  * if the hint does not list every record. Keys are looked up in small, prefetched batches. Not thread-safe.

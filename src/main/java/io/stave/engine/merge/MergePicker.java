@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Selects the inputs of the next background merge round, based only on the policy and the segment statistics.
  *
- * <p>A segment's gain is its garbage. Its tombstones count too, once all tombstones due for evaluation together exceed
- * a quarter of the dead ratio. A sealed segment qualifies if:
+ * <p>A segment's <i>gain</i> is the space that merging it would reclaim: its garbage, and its tombstones once all those
+ * that may be droppable together exceed a quarter of the policy's dead ratio. A sealed segment qualifies if:
  *
  * <ul>
  *   <li>the store has reached a policy threshold and the segment has at least the average ratio of garbage;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Segments are taken in order of gain ratio while the output fits into one new segment per thread. A round therefore
  * never copies more per reclaimed byte than the average segment would require. Merging terminates because each round
- * either shrinks the store or finds that its tombstones must stay, after which they are not due for a while. Small
+ * either shrinks the store or finds that its tombstones must stay, after which they are ignored for a while. Small
  * segments are merged into one only if no segment qualifies.
  */
 final class MergePicker {

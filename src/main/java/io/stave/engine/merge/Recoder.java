@@ -8,7 +8,10 @@ import io.stave.engine.format.segment.RecordFormat;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Converts values from the encoding of a merge's input to that of its output. Not thread-safe. */
+/**
+ * Compresses, decompresses or recompresses values during a merge, when the input and output segments differ in
+ * compression or dictionary. Not thread-safe.
+ */
 final class Recoder implements AutoCloseable {
 
     /** Longer values stay uncompressed, because merges and reads would need their whole length in heap. */

@@ -16,8 +16,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Collects about 2 MiB of values from evenly spaced ranges of sealed segments, however large those are. Values longer
- * than a range are never sampled, but gain little from a dictionary anyway.
+ * Collects samples for training a compression dictionary: about 2 MiB of values from evenly spaced ranges of sealed
+ * segments, however large those are. Values longer than a range are never sampled, but gain little from a dictionary
+ * anyway.
  */
 final class ValueSampler {
 

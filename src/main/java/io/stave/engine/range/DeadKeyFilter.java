@@ -7,10 +7,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Filters dead records out of one range scan, and reports long stretches of dead keys so that later scans can skip
- * them.
+ * Filters deleted and expired keys out of one range scan. It reports long stretches of such keys as {@link DeadRanges},
+ * so that later scans can skip them.
  *
- * <p>The known ranges must be read before the scan lists its segments, so that those segments contain whatever
+ * <p>The known dead ranges must be read before the scan lists its segments, so that those segments contain whatever
  * superseded the records in the ranges. Keys must be passed in scan order. Not thread-safe.
  */
 final class DeadKeyFilter {

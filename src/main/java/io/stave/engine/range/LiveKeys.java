@@ -12,8 +12,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link RangeSource} of an open store. The segments supply only candidate keys, and each is then looked up like
- * any other read, so a concurrent merge cannot hide a key.
+ * Supplies the keys for a range scan of an open store, as opposed to a snapshot. The segments provide only candidate
+ * keys, and each is then looked up like any other read, so a concurrent merge cannot hide a key.
  */
 public final class LiveKeys implements RangeSource {
 

@@ -9,8 +9,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file view of a segment. While the segment is part of the store it is read through its mapping, which needs no
- * system call and works even if the file was deleted.
+ * Presents a segment as a {@link ReadableFile} for range scans. While the segment is part of the store it is read
+ * through its mapping, which needs no system call and works even if the file was deleted.
  */
 public final class SegmentFile implements ReadableFile {
 

@@ -3,7 +3,8 @@ package io.stave.engine.range;
 import java.util.function.LongSupplier;
 
 /**
- * The store state that range scans need in order to prove a record dead.
+ * The current sequence number and time of a store, from which a range scan determines whether a record is permanently
+ * superseded or expired.
  *
  * @param published returns a sequence up to which all records are visible to reads
  * @param now returns the time that determines expiry, in epoch milliseconds

@@ -6,7 +6,10 @@ import io.stave.StoredRecord;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Totals the expired bytes of each segment, as a writer's sweep would. Ignores corruption. */
+/**
+ * Computes the bytes of expired records in each segment, for a read-only store, which does not run the writer's
+ * {@code Sweeper}. Ignores corruption.
+ */
 final class ExpiredBytes implements StoredRecord.Visitor {
 
     private final Map<Long, Long> bytes = new HashMap<>();

@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The change feed source for a read-only store. Waiting for changes refreshes the store. */
+/** Supplies the change feed of a read-only store. Waiting for changes refreshes the store. */
 final class ReadOnlyChangeSource implements ChangeSource {
 
     /** The polling interval, since the writer cannot notify readers. */

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * or MANIFEST install, and are to be deleted. Unrelated files are ignored.
  *
  * <p>With the wrong MANIFEST, all data would look orphaned. So this rejects any file that a crash cannot explain: a
- * segment above the id ceiling (which is always raised first), a file from another store, or one from a newer release.
- * Read-only (I10).
+ * segment whose id exceeds the upper bound in the MANIFEST (which is raised before an id is used), a file from another
+ * store, or one from a newer release. Read-only (I10).
  */
 public final class OrphanFiles {
 

@@ -37,7 +37,8 @@ import java.util.List;
  *
  * <ol>
  *   <li>Truncate the torn tail and sync the rest.
- *   <li>Install a MANIFEST with new ceilings that lists every surviving segment as sealed.
+ *   <li>Install a MANIFEST with new upper bounds for sequences and file ids that lists every surviving segment as
+ *       sealed.
  *   <li>Delete the files that it does not list.
  *   <li>Map the segments.
  * </ol>

@@ -3,8 +3,8 @@ package io.stave.engine.segments;
 import io.stave.engine.keydir.Location;
 
 /**
- * An immutable set of changes that become visible atomically (I5). Readers consult it before the keydir while the
- * changes are applied to the keydir one by one.
+ * Makes the writes of a batch visible atomically (I5). An overlay is an immutable table of the batch's changes. Readers
+ * consult it before the keydir while the changes are applied to the keydir one by one.
  *
  * <pre>
  *   writer                                     reader

@@ -1,8 +1,8 @@
 package io.stave.engine.snapshot;
 
 /**
- * Runs tasks while no write is being published. This is how snapshots capture a consistent point in time from the write
- * path.
+ * Runs a task between two group commits, while no write is becoming visible. This is how a snapshot captures a
+ * consistent point in time.
  */
 public interface Barrier {
     /**

@@ -11,7 +11,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The record at a cursor's position, read from the segment or from its hint. One instance is reused for all records.
+ * A record that a snapshot cursor has reached and must still check for visibility, read from the segment or from its
+ * hint. One instance is reused for all records.
  */
 final class Candidate {
 

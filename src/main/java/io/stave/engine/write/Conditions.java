@@ -9,7 +9,7 @@ import io.stave.engine.read.ReadPath;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evaluates the conditions of writes (I2), under the {@link WriteQueue} lock.
+ * Evaluates the preconditions of conditional writes, such as compare-and-set (I2), under the {@link WriteQueue} lock.
  *
  * <p>A condition is checked against the key's latest record, which is either pending in an unpublished group or
  * referenced by the keydir. A result that depends on a pending record is returned only after that group has finished,

@@ -24,8 +24,9 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits a group of writes: append, fsync, publish, in that order (I1, I2). Only the leader runs it, so groups are
- * committed one at a time in sequence order, and the keydir ends up with the latest record of each key.
+ * Commits a group of writes: appends them to the log, fsyncs it, and only then makes them visible in the keydir (I1,
+ * I2). Only the leader of the {@link WriteQueue} runs it, so groups are committed one at a time in sequence order, and
+ * the keydir ends up with the latest record of each key.
  */
 public final class GroupCommit {
 

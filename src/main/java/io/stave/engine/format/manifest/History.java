@@ -4,9 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Records which open of a store (epoch) wrote which sequences. Two copies of a directory share a store id and continue
- * with the same sequences, but each open picks a random epoch id. A sequence plus its epoch id therefore identifies
- * everything written up to that sequence (I14).
+ * Records which open of a store, called an epoch, wrote which sequence numbers, so that the change feed can detect a
+ * resume token from a diverged copy. Two copies of a directory share a store id and continue with the same sequences,
+ * but each open picks a random epoch id. A sequence plus its epoch id therefore identifies everything written up to
+ * that sequence (I14).
  *
  * @param epochs oldest first, with the last one open-ended. Empty if no release that opened the store recorded any
  */

@@ -3,7 +3,8 @@ package io.stave.engine.format.manifest;
 import java.util.List;
 
 /**
- * The persistent tombstone retention state of the change feed.
+ * The state that the MANIFEST keeps for the change feed, which needs merges to retain tombstones until consumers have
+ * seen them.
  *
  * @param from the highest sequence up to which merges may have dropped tombstones and expired values. The feed is
  *     complete after it

@@ -7,7 +7,7 @@ import io.stave.engine.keydir.NewestRecord;
 import io.stave.engine.keydir.RecordFeed;
 import io.stave.engine.keydir.RecordOrder;
 
-/** Fills a {@link ChronicleKeydir}, applying each record immediately. */
+/** Loads records into a {@link ChronicleKeydir} when a store is opened, without buffering them. */
 final class ChronicleFiller implements KeydirFiller<ChronicleKeydir> {
 
     private final ChronicleShard[] shards;
