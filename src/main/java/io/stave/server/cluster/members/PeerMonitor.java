@@ -9,7 +9,6 @@ import io.stave.server.cluster.members.StateProtocol.StateRequest;
 import io.stave.server.cluster.members.StateProtocol.StateResponse;
 import io.stave.server.cluster.node.MemoryExchange;
 import io.stave.server.cluster.node.NodeDirectory;
-import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.node.PeerMemory;
 import io.stave.server.cluster.node.StartHistory;
 import io.stave.server.cluster.route.LocalShard;
@@ -161,9 +160,6 @@ public final class PeerMonitor implements AutoCloseable {
         member.stepDownIfStalled();
         List<PeerId> all = member.members();
         peers.keySet().retainAll(all);
-        if (member.hasLeader()) { // otherwise the member list may be stale
-            memory.retainMembers(NodeFile.names(all), System.nanoTime());
-        }
         pollers.values().removeIf(asked -> System.nanoTime() - asked > POLLER_TTL_NANOS);
         voters = member.voters();
         for (PeerId peer : all) {

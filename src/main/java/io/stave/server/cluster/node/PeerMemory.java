@@ -5,7 +5,6 @@ import io.stave.server.cluster.machine.SmallFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Properties;
@@ -25,8 +24,6 @@ public final class PeerMemory {
 
     /** How often log positions are saved. A peer's restart is saved at once. */
     private static final long SAVE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
-
-    private static final long FORGET_AFTER_NANOS = TimeUnit.HOURS.toNanos(1);
 
     /**
      * The log position of one local replica.
@@ -63,7 +60,6 @@ public final class PeerMemory {
 
     // Guarded by this.
     private final Map<String, Known> nodes = new TreeMap<>();
-    private final Map<String, Long> absentSince = new HashMap<>();
     private long lastSaved = System.nanoTime();
 
     /**
@@ -154,7 +150,6 @@ public final class PeerMemory {
         Known before = nodes.getOrDefault(name, Known.NOTHING);
         Known now = before.with(exchange);
         nodes.put(name, now);
-        absentSince.remove(name);
         if (!now.run.equals(before.run)
                 || (!now.equals(before) && System.nanoTime() - lastSaved > SAVE_INTERVAL_NANOS)) {
             StringBuilder lines = new StringBuilder();
@@ -169,20 +164,5 @@ public final class PeerMemory {
             }
             lastSaved = System.nanoTime();
         }
-    }
-
-    /**
-     * Forgets the nodes that have been neither members nor heard from for an hour. Every join creates a new id, so the
-     * file would otherwise grow forever. The delay protects nodes that this one does not know as members yet, and those
-     * that leave the group briefly to change their role. The file shrinks when it is next saved.
-     *
-     * @param now the monotonic time in nanoseconds
-     */
-    public synchronized void retainMembers(Collection<String> members, long now) {
-        absentSince.keySet().removeAll(members);
-        nodes.keySet()
-                .removeIf(name -> !members.contains(name)
-                        && now - absentSince.computeIfAbsent(name, unused -> now) >= FORGET_AFTER_NANOS);
-        absentSince.keySet().retainAll(nodes.keySet());
     }
 }

@@ -1,7 +1,6 @@
 package io.stave.server.cluster.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.server.cluster.node.PeerMemory.Log;
@@ -11,7 +10,6 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -82,30 +80,6 @@ class PeerMemoryTest {
                 "", emptied.receive(B, b.messageFor(A)), "state about the previous node at this address is ignored");
         assertEquals("", b.receive(name, emptied.messageFor(B)));
         assertEquals("", emptied.receive(B, b.messageFor(name)));
-    }
-
-    @Test
-    void removedNodeIsForgottenAfterAnHourOfSilence() throws IOException {
-        long hour = TimeUnit.HOURS.toNanos(1);
-        assertEquals("", exchangeState(openA(2, 20L, 10L)));
-        b.retainMembers(List.of(A, B), 0);
-        b.retainMembers(List.of(A, B), hour);
-        assertTrue(remembersA(), "a member");
-
-        b.retainMembers(List.of(B), 2 * hour);
-        b.retainMembers(List.of(B), 3 * hour - 1);
-        assertTrue(remembersA(), "recently removed");
-
-        assertEquals("", exchangeState(openA(2, 20L, 10L)));
-        b.retainMembers(List.of(B), 3 * hour);
-        assertTrue(remembersA(), "recently heard from");
-
-        b.retainMembers(List.of(B), 4 * hour);
-        assertFalse(remembersA());
-    }
-
-    private boolean remembersA() {
-        return !b.messageFor(A).receiver().equals(PeerMemory.Known.NOTHING);
     }
 
     @Test
