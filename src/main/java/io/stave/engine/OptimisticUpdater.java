@@ -47,7 +47,7 @@ final class OptimisticUpdater {
                     throw new IllegalStateException("the key was written while the function ran, " + overtaken
                             + " times in a row: a function that updates a key must not write it itself");
                 }
-                if (now == null && next == null || write(store, key, now, next, how) != Stave.NO_VERSION) {
+                if ((now == null && next == null) || write(store, key, now, next, how) != Stave.NO_VERSION) {
                     return next;
                 }
                 again = true;

@@ -58,6 +58,7 @@ final class BlobsInspector {
     /** Live records whose blob is missing, by blob file name. */
     private final Map<String, Missing> missing = new TreeMap<>();
 
+    @SuppressWarnings("ArrayRecordComponent") // never compared or hashed
     private record Missing(byte[] key, long version, long length) {}
 
     /** Lists the blob and upload files. */

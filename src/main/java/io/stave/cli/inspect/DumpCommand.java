@@ -58,6 +58,7 @@ abstract class DumpCommand extends StoreCommand {
         HasAnomalies to(Consumer<Line> out) throws IOException;
     }
 
+    @SuppressWarnings("try") // the resource is only held or closed early
     private int print(ProgressReporter progress, Dump dump) throws IOException {
         Style style = terminal.outStyle();
         try (LineBuffer lines = new LineBuffer(terminal.out())) {

@@ -69,6 +69,8 @@ final class NewestRecords implements AutoCloseable {
     /** Allocates the off-heap tables. */
     private static final class Tables implements TableMemory {
         private final StoreDirectory directory;
+
+        @SuppressWarnings("IdentityHashMapUsage") // buffers are keyed by identity, not content
         private final Map<ByteBuffer, Mapping> mappings = new IdentityHashMap<>();
 
         Tables(StoreDirectory directory) {

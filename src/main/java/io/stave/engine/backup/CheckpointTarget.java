@@ -261,8 +261,8 @@ final class CheckpointTarget implements Closeable {
     }
 
     private void delete(long id) throws IOException {
-        boolean segment = directory.delete(SegmentNames.segment(id));
-        boolean hint = directory.delete(HintFile.name(id));
+        boolean unusedSegment = directory.delete(SegmentNames.segment(id));
+        boolean unusedHint = directory.delete(HintFile.name(id));
     }
 
     /** Deletes files that the new MANIFEST does not list. On failure, the next checkpoint or open does it. */

@@ -159,6 +159,7 @@ public final class Checkpoints {
     }
 
     /** Rejects new checkpoints, cancels a running one, and waits for it to end. */
+    @SuppressWarnings("LockNotBeforeTry") // the lock is taken only to wait for its holder
     public void close() {
         closed = true;
         oneAtATime.lock();

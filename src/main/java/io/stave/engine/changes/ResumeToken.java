@@ -62,6 +62,7 @@ record ResumeToken(StoreId store, long epoch, long witness, long position, long 
                 bytes.getLong());
     }
 
+    @SuppressWarnings("ByteBufferBackingArray") // a whole heap buffer, so its array offset is 0
     private static int checksum(ByteBuffer bytes) {
         CRC32C crc = new CRC32C();
         crc.update(bytes.array(), 0, CHECKED_LENGTH);

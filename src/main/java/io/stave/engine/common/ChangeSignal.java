@@ -49,6 +49,7 @@ public final class ChangeSignal {
         }
     }
 
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes at a time
     private void register(int one) {
         lock.lock();
         try {

@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /** A key as a slice of an array, with its length validated. */
+@SuppressWarnings("ArrayRecordComponent") // never compared or hashed
 public record KeyBytes(byte[] array, int offset, int length) implements Key {
 
     /** Wraps a whole array. */

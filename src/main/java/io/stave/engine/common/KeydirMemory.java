@@ -15,6 +15,7 @@ public final class KeydirMemory implements TableMemory {
     private final Consumer<Runnable> retire;
 
     // The deallocator of each table. Guarded by this.
+    @SuppressWarnings("IdentityHashMapUsage") // buffers are keyed by identity, not content
     private final Map<ByteBuffer, Runnable> tables = new IdentityHashMap<>();
 
     public KeydirMemory(StoreDirectory directory, Consumer<Runnable> retire) {

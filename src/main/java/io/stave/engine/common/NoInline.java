@@ -26,7 +26,7 @@ public final class NoInline {
         try {
             return MethodHandles.publicLookup().findVirtual(type, method, MethodType.methodType(result));
         } catch (ReflectiveOperationException e) {
-            throw new AssertionError(e);
+            throw new LinkageError(type + " has no method " + method, e);
         }
     }
 

@@ -29,19 +29,20 @@ public final class ReadLatency {
         private volatile double nanos;
         private volatile int count;
 
-        public void add(long sample) {
+        void add(long sample) {
             double average = nanos;
             int n = count;
             if (n < MIN_SAMPLES) {
                 nanos = (average * n + sample) / (n + 1);
                 count = n + 1;
             } else {
-                nanos = average + (Math.min(sample, MAX_OUTLIER_FACTOR * average) - average) / SMOOTHING;
+                nanos = average + (Math.min((double) sample, MAX_OUTLIER_FACTOR * average) - average) / SMOOTHING;
             }
         }
     }
 
     /** Records the latency of a read. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // a lost sample is harmless
     public void add(long nanos) {
         if (merging) {
             busy.add(nanos);

@@ -84,7 +84,7 @@ public final class RecoverableErrors {
         if (news) {
             logged.put(work, now);
         }
-        failing.put(work, new Failing(message, now, news || before != null && before.logged));
+        failing.put(work, new Failing(message, now, news || (before != null && before.logged)));
         any = true;
         if (log != null) {
             if (news) {

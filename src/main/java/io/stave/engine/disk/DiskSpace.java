@@ -377,7 +377,7 @@ public final class DiskSpace {
     }
 
     private boolean isTight(long all, DiskShares shares) {
-        return all < (file.bytes() > 0 ? 2 : 1) * TIGHT_FACTOR * shares.reserve();
+        return all < (file.bytes() > 0 ? 2L : 1L) * TIGHT_FACTOR * shares.reserve();
     }
 
     private void hold(DiskShares shares) throws IOException {

@@ -108,6 +108,7 @@ public final class WriteController {
     }
 
     /** Records that a merge took {@code nanos} to reclaim {@code bytes}. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes at a time
     public void reclaimed(long bytes, long nanos) {
         if (bytes > 0) {
             double latest = Math.min(MAX_NANOS_PER_BYTE, (double) nanos / bytes);
@@ -128,7 +129,7 @@ public final class WriteController {
         double now = Math.max(strength, helpful ? fullness : 0);
         owed = now == 0 ? 0 : owed + bytes * stallPerByte(now);
         if (owed >= MIN_STALL_NANOS) {
-            long nanos = (long) Math.min(owed, MAX_STALL_NANOS);
+            long nanos = (long) Math.min(owed, (double) MAX_STALL_NANOS);
             owed = 0;
             stall(nanos);
         } else if (now == 0) {
@@ -183,6 +184,7 @@ public final class WriteController {
     }
 
     /** Sleeps uninterruptibly and preserves the interrupt flag (I13). */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes at a time
     private void stall(long nanos) {
         boolean interrupted = Thread.interrupted();
         long started = clock.nanos();

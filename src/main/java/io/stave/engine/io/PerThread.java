@@ -13,7 +13,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PerThread<T> {
 
+    @SuppressWarnings("ThreadLocalUsage") // each instance is held in a static field
     private final ThreadLocal<@Nullable WeakReference<T>> references = new ThreadLocal<>();
+
     private final Supplier<T> factory;
 
     public PerThread(Supplier<T> factory) {

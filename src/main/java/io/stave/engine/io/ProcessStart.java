@@ -29,7 +29,7 @@ public final class ProcessStart {
         try {
             // Use ticks since boot, because the JDK's start time shifts when the clock is set.
             String stat = Files.readString(Path.of("/proc", Long.toString(pid), "stat"));
-            String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
+            String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", 0);
             return ENDED.contains(fields[0]) ? null : Files.readString(BOOT).strip() + "/" + fields[START_TIME];
         } catch (IOException | IndexOutOfBoundsException e) {
             return ProcessHandle.of(pid)

@@ -65,7 +65,7 @@ public final class CompactKeydir implements KeyDirectory {
 
     /** Returns the index of the stripe of a fingerprint. */
     static int stripeOf(long high) {
-        return (int) (high >>> Long.SIZE - SlotTable.STRIPE_BITS);
+        return (int) (high >>> (Long.SIZE - SlotTable.STRIPE_BITS));
     }
 
     /** Maps 0 to 1, because a zero high word marks an empty slot. This affects one fingerprint in 2^64. */

@@ -46,7 +46,7 @@ public final class KeyHash {
         }
         long last = (long) length << 56;
         for (int i = whole; i < length; i++) {
-            last |= (key[offset + i] & 0xffL) << (i - whole) * Byte.SIZE;
+            last |= (key[offset + i] & 0xffL) << ((i - whole) * Byte.SIZE);
         }
         sip.absorb(last);
         sip.finish(out);
@@ -67,7 +67,7 @@ public final class KeyHash {
         }
         long last = (long) length << 56;
         for (int i = whole; i < length; i++) {
-            last |= (key.get(offset + i) & 0xffL) << (i - whole) * Byte.SIZE;
+            last |= (key.get(offset + i) & 0xffL) << ((i - whole) * Byte.SIZE);
         }
         sip.absorb(last);
         sip.finish(out);

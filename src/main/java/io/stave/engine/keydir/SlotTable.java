@@ -228,7 +228,7 @@ final class SlotTable {
         int next = 0;
         for (int at = 0; at < end; at += SLOT) {
             long high = high(at);
-            if (high == 0 || !keepTombstones && RecordOrder.isTombstone(sequence(at))) {
+            if (high == 0 || (!keepTombstones && RecordOrder.isTombstone(sequence(at)))) {
                 continue;
             }
             int to = Math.max(next, homeSlot(high, target.homes));
@@ -262,6 +262,6 @@ final class SlotTable {
      * uniformity.
      */
     private static int homeSlot(long high, int homes) {
-        return (int) ((high << STRIPE_BITS >>> Integer.SIZE) * homes >>> Integer.SIZE);
+        return (int) ((((high << STRIPE_BITS) >>> Integer.SIZE) * homes) >>> Integer.SIZE);
     }
 }

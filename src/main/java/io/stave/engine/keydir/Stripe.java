@@ -55,6 +55,8 @@ final class Stripe {
     private boolean filling;
     private int tombstones;
     private int expectedSlots;
+
+    @SuppressWarnings("UnusedVariable")
     private long prefetched; // keeps the prefetch loads from being optimized away
 
     Stripe(TableMemory memory, boolean filling) {
@@ -111,6 +113,7 @@ final class Stripe {
         }
     }
 
+    @SuppressWarnings("ThreadPriorityCheck") // lets a descheduled writer finish
     private static void backOff(int tries) {
         if (tries % READS_BEFORE_YIELD == 0) {
             Thread.yield();
@@ -198,6 +201,7 @@ final class Stripe {
         return current.segment(at) == segment && Location.offset(current.packed(at)) == offset;
     }
 
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes at a time
     private void removeAt(int found, long high, int low, Location previous) {
         int at = found;
         if (shrinkIfSparse()) {
@@ -260,7 +264,7 @@ final class Stripe {
     }
 
     /** Offers a batch from a {@link CompactFeed}. */
-    synchronized void offerAll(long[] batch, int count, Location superseded, CompactFeed.SupersededListener losses) {
+    synchronized void offerAll(long[] batch, int count, Location superseded, RecordFeed.SupersededListener losses) {
         if (!filling) {
             throw new IllegalStateException("the filler has finished");
         }

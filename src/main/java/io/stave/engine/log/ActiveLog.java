@@ -106,7 +106,7 @@ public final class ActiveLog implements AutoCloseable {
      */
     public Segment append(GroupRecords group, boolean forced) {
         SegmentAppender appender;
-        long bytes = group.bytes() + RecordFormat.HEADER_LENGTH;
+        long bytes = (long) group.bytes() + RecordFormat.HEADER_LENGTH;
         try {
             space.admit(bytes, group.hintBytes(), group.puts() == 0);
             appender = appenderFor(group, bytes);

@@ -21,6 +21,8 @@ final class KeyPrefetcher {
     private final Fingerprint fingerprint = new Fingerprint();
     private final long[] highs = new long[ReadPath.PREFETCH_BATCH];
     private long until;
+
+    @SuppressWarnings("UnusedVariable")
     private long prefetched; // keeps the loads from being optimized away
 
     /** Prefetches the slots of several keys, like {@link ReadPath#prefetch}. */

@@ -50,6 +50,8 @@ final class LocationUpdater {
     private final int[] ends = new int[BATCH_SIZE];
     private ByteBuffer keys = ByteBuffer.allocate(1024);
     private int waiting;
+
+    @SuppressWarnings("UnusedVariable")
     private long prefetched; // keeps the loads from being optimized away
 
     /** {@code inputs} are the handles of the merged segments. */

@@ -245,6 +245,7 @@ public final class Merger {
     }
 
     /** Cancels a running merge at its next record, and rejects new ones. */
+    @SuppressWarnings("LockNotBeforeTry") // the lock is taken only to wait for its holder
     public void close() {
         closed = true;
         merging.lock();

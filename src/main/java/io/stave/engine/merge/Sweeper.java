@@ -136,6 +136,7 @@ public final class Sweeper {
     }
 
     /** Cancels a running sweep at its next record, and disables further sweeps. */
+    @SuppressWarnings("LockNotBeforeTry") // the lock is taken only to wait for its holder
     public void close() {
         closed = true;
         sweeping.lock();

@@ -75,6 +75,7 @@ final class RecordRun extends KeyRun {
     }
 
     @Override
+    @SuppressWarnings("ByteBufferBackingArray") // a whole heap buffer, so its array offset is 0
     byte[] bytes() {
         return record.array();
     }

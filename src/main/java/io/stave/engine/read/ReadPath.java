@@ -202,6 +202,7 @@ public final class ReadPath {
      * @param blob whether it is a blob reference
      * @param version the record's sequence
      */
+    @SuppressWarnings("ArrayRecordComponent") // never compared or hashed
     public record Stored(byte[] value, boolean blob, long version) {}
 
     /** Returns the contents of a key's record without reading its blob, or null if the key is absent. */

@@ -77,6 +77,7 @@ final class IncrementalRefresh {
         return byId;
     }
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private boolean manifestChanged() {
         return manifest != view.manifest();
     }
@@ -126,7 +127,7 @@ final class IncrementalRefresh {
     private boolean allStillListed() {
         for (ListedSegment known : view.manifest().segments()) {
             ListedSegment now = listed.get(known.id());
-            if (now == null || known.isSealed() && (!now.isSealed() || now.digest() != known.digest())) {
+            if (now == null || (known.isSealed() && (!now.isSealed() || now.digest() != known.digest()))) {
                 return false;
             }
         }

@@ -64,15 +64,14 @@ final class RefreshOverlay implements Overlay {
     @Override
     public Result find(long high, int low, Location out) {
         int at = slot(high, low);
-        switch (kinds[at]) {
-            case EMPTY:
-                return Result.UNKNOWN;
-            case DELETE:
-                return Result.ABSENT;
-            default:
+        return switch (kinds[at]) {
+            case EMPTY -> Result.UNKNOWN;
+            case DELETE -> Result.ABSENT;
+            default -> {
                 fill(at, out);
-                return Result.PRESENT;
-        }
+                yield Result.PRESENT;
+            }
+        };
     }
 
     /** Visits all changes in no particular order. */

@@ -41,6 +41,7 @@ final class AbandonedLog {
     }
 
     /** Whether the result of {@link #ends} is cached for this MANIFEST. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     boolean isCached(Manifest manifest) {
         return manifest == inspected;
     }
@@ -53,6 +54,7 @@ final class AbandonedLog {
      * @throws NoSuchFileException if {@code manifest} was replaced concurrently
      * @throws CorruptionException if recovery would throw it
      */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     @Nullable
     Map<Long, Long> ends(Manifest manifest, boolean patient) throws IOException {
         if (manifest != inspected) {

@@ -60,6 +60,7 @@ final class LoadingKeydir implements KeyDirectory {
     }
 
     /** Records that all of a segment's entries are in the table. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     synchronized void loaded(Pending segment) {
         pending = pending.stream().filter(other -> other != segment).toList();
     }

@@ -44,5 +44,6 @@ public record Damage(
      *
      * @param tombstone whether it is a tombstone, in which case it is recreated from the hint file and nothing is lost
      */
+    @SuppressWarnings("ArrayRecordComponent") // never compared or hashed
     public record LostRecord(long offset, int length, long version, boolean tombstone, byte[] key) {}
 }

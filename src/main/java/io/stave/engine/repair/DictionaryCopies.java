@@ -28,7 +28,7 @@ public record DictionaryCopies(
             return new DictionaryCopies(false, false, 0, SegmentHeader.LENGTH, end);
         }
         int copy = RecordFormat.length(0, dictionary.length(), false);
-        long from = SegmentHeader.LENGTH + copy;
+        long from = (long) SegmentHeader.LENGTH + copy;
         long to = Math.max(from, end - copy);
         return new DictionaryCopies(
                 isIntact(file, storeId, segmentId, SegmentHeader.LENGTH, from),

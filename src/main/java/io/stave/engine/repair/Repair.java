@@ -93,6 +93,7 @@ public final class Repair {
      * @throws io.stave.StoreLockedException if the store is open for writing
      * @throws io.stave.CorruptionException if the MANIFEST is corrupt
      */
+    @SuppressWarnings("try") // the resource is only held or closed early
     public static RepairPlan run(Path store, Consumer<RepairPlan> announce) throws IOException {
         try (StoreDirectory directory = RealDirectory.open(store);
                 StoreLock lock = StoreLock.acquire(directory)) {

@@ -76,7 +76,7 @@ public final class ChangeRetention {
     public synchronized boolean follow(long last) {
         long now = clock.forDropping();
         note(now, last);
-        if (keepMillis == 0 || followed != NEVER && now - followed < keepMillis / SAMPLES_PER_PERIOD) {
+        if (keepMillis == 0 || (followed != NEVER && now - followed < keepMillis / SAMPLES_PER_PERIOD)) {
             return false;
         }
         followed = now;
@@ -114,7 +114,7 @@ public final class ChangeRetention {
     }
 
     private boolean keeps(long now) {
-        return always || keepMillis > 0 && followed != NEVER && now - followed < keepMillis;
+        return always || (keepMillis > 0 && followed != NEVER && now - followed < keepMillis);
     }
 
     /** Whether the clock has gone back too recently to be trusted, since it may be wrong only briefly. */

@@ -80,7 +80,7 @@ final class StatsText {
         try {
             return component.getAccessor().invoke(figures);
         } catch (IllegalAccessException | InvocationTargetException e) {
-            throw new AssertionError(component + " of a public record", e);
+            throw new LinkageError(component + " of a public record", e);
         }
     }
 }

@@ -40,11 +40,13 @@ final class CommitDelay {
     }
 
     /** Records that a blocking writer has joined a group. Called under the lock. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes at a time
     void joined() {
         present = present + 1;
     }
 
     /** Records that a group with this many writers has finished. Called by the leader, under the lock. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes at a time
     void left(int writers) {
         present = present - writers;
         expected = present + writers;

@@ -45,6 +45,8 @@ public final class GroupCommit {
 
     // Leader only.
     private final Location present = new Location();
+
+    @SuppressWarnings("UnusedVariable")
     private long prefetched; // keeps the prefetch loads from being optimized away
 
     /**

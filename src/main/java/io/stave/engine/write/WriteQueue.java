@@ -138,7 +138,7 @@ public final class WriteQueue implements Barrier {
             // deletes may use the reserve.
             boolean applied = request.sequences() > 0;
             boolean retry = request.onlyDeletes() && failure instanceof StoreFullException && !retried;
-            if (failure instanceof StoreFailedException || applied && !retry) {
+            if (failure instanceof StoreFailedException || (applied && !retry)) {
                 throw failure;
             }
             retried |= applied;

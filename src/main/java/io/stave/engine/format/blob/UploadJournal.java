@@ -70,6 +70,7 @@ public final class UploadJournal implements Closeable {
      * @param chunks the received chunks by index
      * @param end the offset for the next entry
      */
+    @SuppressWarnings("ArrayRecordComponent") // never compared or hashed
     public record State(long id, byte[] key, long begun, int chunkLength, Map<Integer, Chunk> chunks, long end) {
         /** The total size of the received chunks. */
         public long bytes() {

@@ -254,6 +254,7 @@ final class HintFormat {
     }
 
     /** Compares the key of the entry at {@code at} with {@code key}. The block must be backed by an array. */
+    @SuppressWarnings("ByteBufferBackingArray") // a whole heap buffer, so its array offset is 0
     static int compareKey(ByteBuffer block, int at, byte[] key) {
         int from = keyPosition(at, flags(block, at));
         return Arrays.compareUnsigned(block.array(), from, from + keyLength(block, at), key, 0, key.length);
@@ -263,6 +264,7 @@ final class HintFormat {
      * Scans a block in an array, whose entries end at {@code end}. Returns the position of the key's entry or of the
      * first one that overruns the block, and {@code end} if there is neither.
      */
+    @SuppressWarnings("ByteBufferBackingArray") // a whole heap buffer, so its array offset is 0
     static int findEntry(ByteBuffer block, int end, byte[] key) {
         byte[] bytes = block.array();
         int at = BLOCK_HEADER_LENGTH;

@@ -138,6 +138,7 @@ final class HintIndex {
             }
         }
 
+        @SuppressWarnings("ByteBufferBackingArray") // a whole heap buffer, so its array offset is 0
         private void takeFence(ByteBuffer runs) {
             int at = runs.position();
             int keyLength = keyLength(runs, at);
@@ -194,6 +195,7 @@ final class HintIndex {
     }
 
     /** Compares a fence key with {@code key} truncated to the maximum fence length. */
+    @SuppressWarnings("ByteBufferBackingArray") // a whole heap buffer, so its array offset is 0
     int compare(int fence, byte[] key) {
         int at = fences[fence] + FENCE_LENGTH;
         int end = at + keyLength(bytes, fences[fence]);

@@ -226,6 +226,7 @@ public final class HintReader implements AutoCloseable {
      * @throws BadHintException if the index is corrupt
      */
     @Nullable
+    @SuppressWarnings("ByteBufferBackingArray") // a whole heap buffer, so its array offset is 0
     HintIndex index() throws BadHintException {
         if (!HintFormat.isSorted(version)) {
             return null;

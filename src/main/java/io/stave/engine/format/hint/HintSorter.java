@@ -11,6 +11,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * <p>This is a multikey quicksort. It compares seven key bytes at a time, cached in an array parallel to the entry
  * positions, and loads the next seven only on a tie. Not thread-safe.
  */
+@SuppressWarnings("ByteBufferBackingArray") // a whole heap buffer, so its array offset is 0
 public final class HintSorter {
 
     /** The memory budget for entries, positions and sort words: 16 MiB, or less in a small heap. */

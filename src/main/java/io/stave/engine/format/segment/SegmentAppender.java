@@ -319,6 +319,7 @@ public final class SegmentAppender implements Closeable {
         }
     }
 
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes at a time
     private boolean forceUpTo(long upTo) throws IOException {
         if (syncFailure != null) {
             throw new IOException(segment.name() + ": an earlier fsync failed", syncFailure);

@@ -46,7 +46,7 @@ public final class ChronicleKeydir implements KeyDirectory {
     }
 
     static int indexOf(long high) {
-        return (int) (high >>> Long.SIZE - SHARD_BITS);
+        return (int) (high >>> (Long.SIZE - SHARD_BITS));
     }
 
     private ChronicleShard shard(long high) {

@@ -215,6 +215,7 @@ final class ChronicleShard {
         return place.segment == segment && Location.offset(place.packed) == offset;
     }
 
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes at a time
     private void set(Probe probe, boolean there, int segment, long packed, long order) {
         int length = probe.key.length;
         OffHeapMap current = there ? Objects.requireNonNull(offHeap) : roomFor(length);
@@ -246,6 +247,7 @@ final class ChronicleShard {
         return current;
     }
 
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes at a time
     private void remove(Probe probe, Location previous) {
         OffHeapMap current = Objects.requireNonNull(offHeap);
         if (current.capacity.isSparse(count)) {
