@@ -27,7 +27,7 @@ public final class MutantTestRunner {
     static final int EXIT_ERROR = 5;
 
     /** Precedes the name of the failed test in the output. */
-    static final String KILLED_BY = "CONVICTED BY ";
+    static final String KILLED_BY = "DETECTED BY ";
 
     private MutantTestRunner() {}
 

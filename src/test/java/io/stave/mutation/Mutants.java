@@ -12,10 +12,10 @@ import java.util.List;
  * Parses the mutant lists, one per part of the code. Mutants are separated by lines of dashes.
  *
  * <pre>
- *   a group is published before it was forced
+ *   a write group is published before it is fsynced
  *   upholds: I1, I2
  *   in: io/stave/engine/write/GroupCommit.java
- *   convicted by: SyncDurabilityTest
+ *   detected by: SyncDurabilityTest
  *   tried: in CI
  *   replace:
  *               if (group.force()) {
@@ -28,7 +28,7 @@ import java.util.List;
  * release. A further {@code in}, {@code replace} and {@code with} edit a second file.
  *
  * <p>The list of {@link SeededBugs} has the same format, with {@code breaks} naming a guarantee. There,
- * {@code convicted by} names only simulations, because the full cluster tests are expected to find these bugs.
+ * {@code detected by} names only simulations, because the full cluster tests are expected to find these bugs.
  */
 final class Mutants {
 
@@ -101,10 +101,10 @@ final class Mutants {
 
     /** Returns no tests if the entry names a broken guarantee instead. */
     private static List<String> tests(List<String> entry) {
-        return entry.stream().noneMatch(line -> line.startsWith("convicted by: "))
+        return entry.stream().noneMatch(line -> line.startsWith("detected by: "))
                         && entry.stream().anyMatch(line -> line.startsWith("breaks: "))
                 ? List.of()
-                : List.of(field(entry, "convicted by: ").split(", "));
+                : List.of(field(entry, "detected by: ").split(", "));
     }
 
     private static String field(List<String> entry, String name) {
