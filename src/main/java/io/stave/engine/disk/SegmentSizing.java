@@ -14,7 +14,7 @@ import io.stave.engine.segments.LiveSegments;
  * the live data.
  *
  * <p>While there is almost no garbage, nothing needs merging and each roll only slows down a bulk load, so log segments
- * may be four times as long, and those of a small store may double it.
+ * may be four times as long.
  */
 public final class SegmentSizing {
 
@@ -23,9 +23,6 @@ public final class SegmentSizing {
 
     /** The same limit while there is almost no garbage. */
     private static final int GROWING_SHARES = SHARES / 4;
-
-    /** Up to this length, each log segment doubles a store that has almost no garbage. */
-    private static final long DOUBLING_LIMIT = 32 << 20;
 
     private static final int VOLUME_SHARES = 32;
     private static final int GROUPS = 4;
@@ -71,15 +68,15 @@ public final class SegmentSizing {
     }
 
     /**
-     * The length limit for log segments when space is ample, which is higher than {@link #now} while garbage is below a
-     * quarter of the merge threshold. Merge calculations always use {@link #now}, because longer segments would
-     * increase the space that the next merge needs.
+     * The length limit for log segments when space is ample: four times {@link #now} while garbage is below a quarter
+     * of the merge threshold. Merge calculations always use {@link #now}, because longer segments would increase the
+     * space that the next merge needs.
      */
     public long ofLog() {
         long stored = stored();
         long dead = segments.list().stream().mapToLong(Segment::deadBytes).sum();
         boolean growing = dead < GarbageThreshold.forMerging(policy, stored, minGarbage()) / 4;
-        return growing ? Math.max(of(stored, GROWING_SHARES), of(Math.min(stored, DOUBLING_LIMIT), 1)) : of(stored);
+        return of(stored, growing ? GROWING_SHARES : SHARES);
     }
 
     /** Like {@link #now}, for a store of {@code storeBytes}. */

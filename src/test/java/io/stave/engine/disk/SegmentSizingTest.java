@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.stave.MergePolicy;
 import io.stave.engine.format.segment.Segment;
-import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.segments.LiveSegments;
@@ -65,22 +64,6 @@ class SegmentSizingTest {
         SegmentSizing tight =
                 new SegmentSizing(segments, MergePolicy.automatic().deadBytes(8 * MIB), 256 * MIB, volume);
         assertEquals(32 * MIB, tight.ofLog(), "a low garbage limit keeps segments short");
-    }
-
-    @Test
-    void logSegmentDoublesASmallStoreWithoutGarbageUpTo32MiB() {
-        assertEquals(4 * MIB, logLengthWithoutGarbage(64));
-        assertEquals(16 * MIB, logLengthWithoutGarbage(16 * MIB));
-        assertEquals(32 * MIB, logLengthWithoutGarbage(200 * MIB));
-        assertEquals(64 * MIB, logLengthWithoutGarbage(512 * MIB));
-        assertEquals(4 * MIB, sizing(256 * MIB, 1000 * 1024 * MIB, 16 * MIB).ofLog(), "all garbage");
-    }
-
-    private static long logLengthWithoutGarbage(long store) {
-        Segment segment = Segment.sealed(LogFile.STORE, 1, new SimulatedDirectory().allocate(1), store, 0, 1, 9, false);
-        segment.addLive(store - SegmentHeader.LENGTH);
-        LiveSegments segments = new LiveSegments(List.of(segment));
-        return new SegmentSizing(segments, MergePolicy.automatic(), 256 * MIB, 1000 * 1024 * MIB).ofLog();
     }
 
     @Test
