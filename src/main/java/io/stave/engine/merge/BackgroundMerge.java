@@ -38,8 +38,12 @@ import java.util.function.LongSupplier;
  */
 public final class BackgroundMerge {
 
+    /** Each thread has buffers of a few MiB, so a smaller heap per thread would leave too little for the writers. */
+    private static final long HEAP_PER_THREAD = 16 << 20;
+
     /** The maximum number of threads per round. More than four do not increase disk throughput. */
-    private static final int MAX_THREADS = 4;
+    private static final int MAX_THREADS =
+            (int) Math.max(1, Math.min(4, Runtime.getRuntime().maxMemory() / HEAP_PER_THREAD));
 
     private static final long MIN_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long MAX_BACKOFF_NANOS = TimeUnit.MINUTES.toNanos(1);
