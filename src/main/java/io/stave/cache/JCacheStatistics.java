@@ -39,9 +39,9 @@ final class JCacheStatistics implements CacheStatisticsMXBean {
     private static float average(OperationStats... stats) {
         long count = 0;
         long nanos = 0;
-        for (OperationStats figure : stats) {
-            count += figure.count.sum();
-            nanos += figure.nanos.sum();
+        for (OperationStats metric : stats) {
+            count += metric.count.sum();
+            nanos += metric.nanos.sum();
         }
         return count == 0 ? 0 : nanos / 1000f / count;
     }

@@ -39,7 +39,7 @@ final class WriterChangeSource implements ChangeSource {
             ActiveLog log,
             Runnable sync,
             ManifestEditor manifestEditor,
-            ChangeSignal news,
+            ChangeSignal signal,
             BackgroundErrorHandler health) {
         this.reads = reads;
         this.published = published;
@@ -47,7 +47,7 @@ final class WriterChangeSource implements ChangeSource {
         this.sync = sync;
         this.manifestEditor = manifestEditor;
         this.retention = manifestEditor.retention();
-        this.changeSignal = news;
+        this.changeSignal = signal;
         this.health = health;
         this.storeLog = new StoreLog(reads.directory().path());
     }

@@ -37,14 +37,14 @@ public final class FlatStats {
                 || !lines.get(lines.size() - 1).equals(TRAILER_LINE)) {
             return null;
         }
-        Map<String, Object> figures = new LinkedHashMap<>();
+        Map<String, Object> metrics = new LinkedHashMap<>();
         for (String line : lines.subList(1, lines.size() - 1)) {
             int space = line.indexOf(' ');
             if (space > 0) {
-                figures.put(line.substring(0, space), value(line.substring(space + 1)));
+                metrics.put(line.substring(0, space), value(line.substring(space + 1)));
             }
         }
-        return figures;
+        return metrics;
     }
 
     private static Object value(String text) {
@@ -60,26 +60,26 @@ public final class FlatStats {
 
     /** Flattens a {@link Stats} record. */
     static Map<String, Object> of(Stats stats) {
-        Map<String, Object> figures = new LinkedHashMap<>();
-        add("", stats, figures);
-        return figures;
+        Map<String, Object> metrics = new LinkedHashMap<>();
+        add("", stats, metrics);
+        return metrics;
     }
 
-    private static void add(String prefix, Record record, Map<String, Object> figures) {
+    private static void add(String prefix, Record record, Map<String, Object> metrics) {
         for (RecordComponent component : record.getClass().getRecordComponents()) {
             String name = prefix + component.getName();
             Object value = Json.component(component, record);
             if (value instanceof Record inner) {
-                add(name + '.', inner, figures);
+                add(name + '.', inner, metrics);
             } else if (value instanceof List<?> list) {
-                figures.put(name + ".count", list.size());
+                metrics.put(name + ".count", list.size());
                 for (Object element : list) {
                     if (element instanceof SegmentStats segment) {
-                        add(name + '.' + segment.fileName() + '.', segment, figures);
+                        add(name + '.' + segment.fileName() + '.', segment, metrics);
                     }
                 }
             } else {
-                figures.put(name, plain(value));
+                metrics.put(name, plain(value));
             }
         }
     }

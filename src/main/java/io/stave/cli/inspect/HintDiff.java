@@ -38,12 +38,12 @@ public final class HintDiff {
     private long compared;
 
     /** Keeps a limited number of differences, with keys in the given encoding. */
-    HintDiff(SegmentFiles files, Manifest manifest, ByteEncoding form, int most) {
+    HintDiff(SegmentFiles files, Manifest manifest, ByteEncoding form, int max) {
         this.files = files;
         this.segment = Objects.requireNonNull(files.listed(), "a standalone hint has no segment");
         this.manifest = manifest;
         this.form = form;
-        this.maxDifferences = most;
+        this.maxDifferences = max;
     }
 
     /**

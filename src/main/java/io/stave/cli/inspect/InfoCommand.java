@@ -192,11 +192,13 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
             return;
         }
         printer.heading(title);
-        long most = spans.stream().mapToLong(StoreFindings.Span::count).max().orElse(1);
+        long maxCount =
+                spans.stream().mapToLong(StoreFindings.Span::count).max().orElse(1);
         for (StoreFindings.Span span : spans) {
             printer.line(Text.left(span.name(), 16)
-                    + Bars.smooth(span.count(), most, SPAN_BAR_WIDTH, printer.style()) + "  "
-                    + Text.right(Units.count(span.count()), Units.count(most).length())
+                    + Bars.smooth(span.count(), maxCount, SPAN_BAR_WIDTH, printer.style()) + "  "
+                    + Text.right(
+                            Units.count(span.count()), Units.count(maxCount).length())
                     + printer.style().dim(Text.right(Units.bytes(span.bytes()), 12)));
         }
     }

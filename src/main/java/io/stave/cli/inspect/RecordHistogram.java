@@ -83,7 +83,7 @@ public final class RecordHistogram {
             return;
         }
         printer.heading(title);
-        long most = buckets.stream().mapToLong(Bucket::count).max().orElse(1);
+        long maxCount = buckets.stream().mapToLong(Bucket::count).max().orElse(1);
         long all = buckets.stream().mapToLong(Bucket::count).sum();
         int label = buckets.stream()
                 .mapToInt(bucket -> bucket.label().length())
@@ -91,8 +91,9 @@ public final class RecordHistogram {
                 .orElse(0);
         for (Bucket bucket : buckets) {
             printer.line(Text.right(bucket.label(), label) + "  "
-                    + Bars.smooth(bucket.count(), most, BAR_WIDTH, printer.style()) + "  "
-                    + Text.right(Units.count(bucket.count()), Units.count(most).length())
+                    + Bars.smooth(bucket.count(), maxCount, BAR_WIDTH, printer.style()) + "  "
+                    + Text.right(
+                            Units.count(bucket.count()), Units.count(maxCount).length())
                     + printer.style().dim(Text.right(Units.percent(bucket.count(), all), 7)));
         }
     }

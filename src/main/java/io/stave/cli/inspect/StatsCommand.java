@@ -26,7 +26,7 @@ import picocli.CommandLine.Command;
             "  stave stats --json my-store | jq '.figures[\"space.deadBytes\"]'",
             "  stave watch my-store   updated every second"
         })
-public final class StatsCommand extends ReportingCommand<StatsCommand.Figures> {
+public final class StatsCommand extends ReportingCommand<StatsCommand.Metrics> {
 
     public StatsCommand(Terminal terminal) {
         super(terminal);
@@ -38,21 +38,21 @@ public final class StatsCommand extends ReportingCommand<StatsCommand.Figures> {
      * @param source where they come from: {@code writer} or {@code store}
      * @param figures numeric and boolean values as such, all others as strings
      */
-    public record Figures(String source, Map<String, Object> figures) {}
+    public record Metrics(String source, Map<String, Object> figures) {}
 
     @Override
-    protected Figures find(ProgressReporter progress) throws IOException {
+    protected Metrics find(ProgressReporter progress) throws IOException {
         Map<String, Object> live = StoreOwner.of(store()) == null ? null : FlatStats.read(store());
         if (live != null) {
-            return new Figures("writer", live);
+            return new Metrics("writer", live);
         }
         try (ReadOnlyStave store = openReadOnly(progress)) {
-            return new Figures("store", FlatStats.of(store.stats()));
+            return new Metrics("store", FlatStats.of(store.stats()));
         }
     }
 
     @Override
-    protected void show(Figures found, ReportPrinter printer) {
+    protected void show(Metrics found, ReportPrinter printer) {
         printer.heading(found.source().equals("writer") ? "reported by the writer" : "from a read-only open");
         int width =
                 found.figures().keySet().stream().mapToInt(String::length).max().orElse(0);

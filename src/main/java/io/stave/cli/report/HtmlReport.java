@@ -96,9 +96,9 @@ final class HtmlReport {
         page.raw("</section>\n");
     }
 
-    private void tile(String figure, String name) {
+    private void tile(String metric, String name) {
         page.raw("<div class=\"tile\">")
-                .element("b", figure)
+                .element("b", metric)
                 .element("span", name)
                 .raw("</div>");
     }

@@ -13,8 +13,8 @@ final class Sample {
     private final Map<String, Object> metrics;
     private final @Nullable Sample before;
 
-    Sample(Map<String, Object> figures, @Nullable Sample before) {
-        this.metrics = figures;
+    Sample(Map<String, Object> values, @Nullable Sample before) {
+        this.metrics = values;
         this.before = before;
     }
 

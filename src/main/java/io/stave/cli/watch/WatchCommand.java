@@ -47,7 +47,7 @@ public final class WatchCommand extends StoreCommand {
     private boolean json;
 
     /** The JSON output: all statistics by name. */
-    public record Figures(Map<String, Object> figures) {}
+    public record Metrics(Map<String, Object> figures) {}
 
     public WatchCommand(Terminal terminal) {
         super(terminal);
@@ -60,11 +60,11 @@ public final class WatchCommand extends StoreCommand {
         Sample sample = null;
         int shown = 0;
         for (long i = 0; i < count && !terminal.out().checkError(); i++) {
-            Map<String, Object> figures = FlatStats.read(store());
-            if (figures == null || isStale(figures, sample)) {
+            Map<String, Object> current = FlatStats.read(store());
+            if (current == null || isStale(current, sample)) {
                 return gone(sample);
             }
-            sample = new Sample(figures, sample);
+            sample = new Sample(current, sample);
             if (inPlace) {
                 shown = show(sample, shown);
             } else {
@@ -78,8 +78,8 @@ public final class WatchCommand extends StoreCommand {
     }
 
     /** A killed writer leaves its last statistics behind, which look the same as an idle writer's. */
-    private boolean isStale(Map<String, Object> figures, @Nullable Sample before) throws IOException {
-        return before != null && figures.equals(before.metrics()) && !StoreOwner.hasWriter(store());
+    private boolean isStale(Map<String, Object> current, @Nullable Sample before) throws IOException {
+        return before != null && current.equals(before.metrics()) && !StoreOwner.hasWriter(store());
     }
 
     private Duration pause() {
@@ -113,7 +113,7 @@ public final class WatchCommand extends StoreCommand {
 
     private void print(Sample sample, boolean first) {
         if (json) {
-            terminal.out().println(Json.line(new Figures(sample.metrics())));
+            terminal.out().println(Json.line(new Metrics(sample.metrics())));
             return;
         }
         if (first) {

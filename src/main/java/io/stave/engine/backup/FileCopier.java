@@ -98,20 +98,20 @@ final class FileCopier {
     }
 
     /**
-     * Copies and fsyncs up to {@code most} bytes of a file. The copy is renamed into place when complete, so a partial
-     * copy left by a crash is never mistaken for the file. It may replace a hard link to the store's file.
+     * Copies and fsyncs up to {@code maxBytes} bytes of a file. The copy is renamed into place when complete, so a
+     * partial copy left by a crash is never mistaken for the file. It may replace a hard link to the store's file.
      */
-    private void copy(String name, long most) throws IOException {
+    private void copy(String name, long maxBytes) throws IOException {
         String temporary = name + TEMPORARY;
         boolean unused = target.delete(temporary);
-        copy(name, temporary, most);
+        copy(name, temporary, maxBytes);
         FileInUseException.retry(() -> target.rename(temporary, name));
     }
 
-    private void copy(String name, String copy, long most) throws IOException {
+    private void copy(String name, String copy, long maxBytes) throws IOException {
         try (ReadableFile from = source.open(name);
                 WritableFile to = target.create(copy)) {
-            long length = Math.min(most, from.length());
+            long length = Math.min(maxBytes, from.length());
             for (long at = 0; at < length; at += piece.limit()) {
                 checkCancelled.run();
                 piece.clear().limit((int) Math.min(PIECE, length - at));

@@ -9,7 +9,7 @@ import io.stave.engine.common.KeyBytes;
  *
  * @param key the caller's array if the value is written immediately, otherwise a copy
  * @param how the write options
- * @param durability the effective durability if the value turns out to be short; a blob and its record are always
- *     fsynced
+ * @param durability applies only if the streamed value ends up too small for a blob and is written as an ordinary put;
+ *     a blob and its log record are always fsynced
  */
 record BlobTarget(KeyBytes key, WriteOptions how, Durability durability) {}

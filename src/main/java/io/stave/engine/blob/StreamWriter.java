@@ -98,8 +98,8 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
         }
     }
 
-    /** Writes chunks from the buffer while it holds at least {@code least} bytes. */
-    private void writeChunks(int least) {
+    /** Writes chunks from the buffer while it holds at least {@code minBytes} bytes. */
+    private void writeChunks(int minBytes) {
         BlobOutput to = output;
         if (to == null) {
             to = blobs.create(buffer.position());
@@ -107,7 +107,7 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
         }
         buffer.flip();
         try {
-            while (buffer.remaining() >= Math.max(1, least)) {
+            while (buffer.remaining() >= Math.max(1, minBytes)) {
                 int chunk = Math.min(chunkLength, buffer.remaining());
                 blobs.admit(chunk);
                 int unused = to.write(chunks, buffer.slice(buffer.position(), chunk));

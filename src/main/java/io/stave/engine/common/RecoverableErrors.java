@@ -80,14 +80,14 @@ public final class RecoverableErrors {
         long now = clock.nanos();
         Failing before = failing.get(work);
         Long last = logged.get(work);
-        boolean news = before == null && (last == null || now - last >= QUIET_NANOS);
-        if (news) {
+        boolean shouldLog = before == null && (last == null || now - last >= QUIET_NANOS);
+        if (shouldLog) {
             logged.put(work, now);
         }
-        failing.put(work, new Failing(message, now, news || (before != null && before.logged)));
+        failing.put(work, new Failing(message, now, shouldLog || (before != null && before.logged)));
         any = true;
         if (log != null) {
-            if (news) {
+            if (shouldLog) {
                 log.warn(message, null);
             }
             log.debug(work.begins, cause);

@@ -45,8 +45,8 @@ record DiskShares(long merge, long deletes, long hints, long hintUnderWay, long 
     static DiskShares of(
             LiveSegments segments, SegmentSizing sizing, long volume, MergeSpace round, long hintUnderWay) {
         long length = sizing.now();
-        long most = volume / VOLUME_SHARES;
-        long deletes = Math.min(Math.max(length / DELETES_SHARE, MIN_DELETE_BYTES), most / DELETES_SHARE);
+        long maxBytes = volume / VOLUME_SHARES;
+        long deletes = Math.min(Math.max(length / DELETES_SHARE, MIN_DELETE_BYTES), maxBytes / DELETES_SHARE);
         long copies = length;
         long hints = 0;
         for (Segment segment : segments.list()) {
@@ -55,7 +55,7 @@ record DiskShares(long merge, long deletes, long hints, long hintUnderWay, long 
         }
         long merge = copies + copies / HINT_SHARE + mergeOverhead(segments, volume) + slack(volume);
         return new DiskShares(
-                Math.max(0, Math.min(merge, most - deletes) - round.lent()) + round.pendingBytes(),
+                Math.max(0, Math.min(merge, maxBytes - deletes) - round.lent()) + round.pendingBytes(),
                 deletes,
                 hints,
                 hintUnderWay,

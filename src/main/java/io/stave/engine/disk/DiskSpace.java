@@ -78,7 +78,7 @@ public final class DiskSpace {
     private volatile long hintUnderWay;
 
     /** The lowest free space observed, including the blocks reserved for root. */
-    private final AtomicLong leastFree = new AtomicLong(Long.MAX_VALUE);
+    private final AtomicLong minFree = new AtomicLong(Long.MAX_VALUE);
 
     /**
      * Creates an instance without touching the file system.
@@ -165,8 +165,8 @@ public final class DiskSpace {
      */
     private long rootReservedBytes() throws IOException {
         long free = directory.freeBytes();
-        long least = leastFree.accumulateAndGet(free, Math::min);
-        return Math.max(0, free - least - directory.usableBytes());
+        long lowest = minFree.accumulateAndGet(free, Math::min);
+        return Math.max(0, free - lowest - directory.usableBytes());
     }
 
     /** Records that an admitted append ran out of space because another process used it. */
@@ -251,10 +251,10 @@ public final class DiskSpace {
     private void report(DiskShares shares, long all) throws IOException {
         DiskRoom room = room(shares, all);
         DiskRoom.Level before = reportedLevel.get();
-        boolean news = room.level() == DiskRoom.Level.AMPLE
+        boolean shouldReport = room.level() == DiskRoom.Level.AMPLE
                 ? room.spareBytes() >= LOW_SPACE_SEGMENTS * sizing.now() * 3 / 2
                 : room.level().compareTo(before) > 0;
-        if (news && reportedLevel.compareAndSet(before, room.level()) && room.level() != before) {
+        if (shouldReport && reportedLevel.compareAndSet(before, room.level()) && room.level() != before) {
             events.room(room);
         }
     }
@@ -387,8 +387,8 @@ public final class DiskSpace {
         }
         boolean more = true;
         while (more && file.bytes() < reserve) {
-            long most = file.all() + rootReservedBytes() - shares.hints() - shares.margin();
-            more = most > file.bytes() && file.grow(Math.min(reserve, most));
+            long maxBytes = file.all() + rootReservedBytes() - shares.hints() - shares.margin();
+            more = maxBytes > file.bytes() && file.grow(Math.min(reserve, maxBytes));
         }
     }
 

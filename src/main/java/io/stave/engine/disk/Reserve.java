@@ -75,8 +75,8 @@ public final class Reserve {
         return length;
     }
 
-    /** Extends the file by one step, up to {@code most} bytes, and returns whether it grew. */
-    synchronized boolean grow(long most) {
+    /** Extends the file by one step, up to {@code maxBytes} bytes, and returns whether it grew. */
+    synchronized boolean grow(long maxBytes) {
         try {
             WritableFile open = file;
             if (open == null) {
@@ -86,7 +86,7 @@ public final class Reserve {
                 open = directory.create(NAME);
                 file = open;
             }
-            int piece = (int) Math.min(PIECE, most - length);
+            int piece = (int) Math.min(PIECE, maxBytes - length);
             if (piece <= 0) {
                 return false;
             }

@@ -188,14 +188,14 @@ public final class WriteController {
     private void stall(long nanos) {
         boolean interrupted = Thread.interrupted();
         long started = clock.nanos();
-        long rested = 0;
-        while (rested < nanos && usedTolerance == tolerated) {
-            clock.sleep(Math.min(nanos - rested, SLICE_NANOS));
+        long stalled = 0;
+        while (stalled < nanos && usedTolerance == tolerated) {
+            clock.sleep(Math.min(nanos - stalled, SLICE_NANOS));
             interrupted |= Thread.interrupted();
-            rested = clock.nanos() - started;
+            stalled = clock.nanos() - started;
         }
-        lastNanos = rested;
-        totalNanos = totalNanos + rested;
+        lastNanos = stalled;
+        totalNanos = totalNanos + stalled;
         if (interrupted) {
             Thread.currentThread().interrupt();
         }

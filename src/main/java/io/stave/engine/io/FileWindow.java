@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A sliding read buffer for sequential file scans, which reads each byte once.
  *
- * <p>It uses {@link ReadableFile#read} instead of a mapping, so its content is a copy that is safe to pass to a
- * checksum intrinsic (I9). The buffer is on the heap and no larger than the range being read, so {@link #close} is
- * optional. Reusable across files to avoid reallocation. Not thread-safe.
+ * <p>It copies with {@link ReadableFile#read} instead of exposing a mapping, because an I/O error while checksumming a
+ * mapped page would crash the JVM (I9). The buffer is on the heap and no larger than the range being read, so
+ * {@link #close} is optional. Reusable across files to avoid reallocation. Not thread-safe.
  */
 public final class FileWindow {
 

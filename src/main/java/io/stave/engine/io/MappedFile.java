@@ -4,9 +4,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A {@link ReadableFile} backed by a mapping, which remains readable after the file is deleted. Reads copy the data, so
- * it is safe to pass to a checksum intrinsic (I9). Closing does not release the mapping, which its owner must keep
- * alive while this is in use.
+ * A {@link ReadableFile} backed by a mapping, which remains readable after the file is deleted. Closing does not
+ * release the mapping, which its owner must keep alive while this is in use.
+ *
+ * <p>Reads return a copy, so callers never checksum the mapping itself. An I/O error on a mapped page would crash the
+ * JVM inside its checksum intrinsic, whereas during a copy it only throws (invariant I9 in DURABILITY.md).
  */
 public final class MappedFile implements ReadableFile {
 

@@ -30,15 +30,15 @@ final class TableSizing {
 
     private TableSizing() {}
 
-    /** Returns the smallest table size with at least {@code least} slots. */
-    static int slotsFor(long least) {
-        if (least <= MAX_HEAP_SLOTS) {
-            return (int) Math.max(MIN_SLOTS, Long.highestOneBit(2 * least - 1));
+    /** Returns the smallest table size with at least {@code minSlots} slots. */
+    static int slotsFor(long minSlots) {
+        if (minSlots <= MAX_HEAP_SLOTS) {
+            return (int) Math.max(MIN_SLOTS, Long.highestOneBit(2 * minSlots - 1));
         }
-        long pages = (least * SLOT + PAGE - 1) / PAGE;
+        long pages = (minSlots * SLOT + PAGE - 1) / PAGE;
         if (pages > Integer.MAX_VALUE / PAGE) {
             throw new IllegalStateException(
-                    "a keydir stripe can hold no more than " + MAX_SLOTS + " slots, but needs " + least);
+                    "a keydir stripe can hold no more than " + MAX_SLOTS + " slots, but needs " + minSlots);
         }
         return slotsOf((int) pages);
     }

@@ -63,7 +63,7 @@ public final class PeriodicSync {
         this.log = log;
         this.appendSyncMarker = appendSyncMarker;
         this.health = health;
-        this.changeSignal = store.news();
+        this.changeSignal = store.signal();
         this.checksIdle = !inline;
         this.worker = new Worker("stave-force", health, inline, this::workWhenDue);
     }

@@ -24,7 +24,7 @@ import java.util.function.LongSupplier;
  *
  * @param health stops the store when a failure makes writing unsafe (I8)
  * @param retire releases a replaced mapping once its readers are done
- * @param news wakes change feed cursors
+ * @param signal wakes change feed cursors
  * @param inline whether background work runs on the calling threads, for deterministic simulation
  */
 public record WriteContext(
@@ -42,7 +42,7 @@ public record WriteContext(
         Counters counters,
         EventDispatcher events,
         Consumer<Mapping> retire,
-        ChangeSignal news,
+        ChangeSignal signal,
         boolean inline) {
 
     /** Creates a {@link Worker}, whose thread starts on first use. */

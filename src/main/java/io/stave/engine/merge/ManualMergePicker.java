@@ -30,7 +30,7 @@ public final class ManualMergePicker {
     /**
      * A segment as seen by the merge pickers.
      *
-     * @param tombstonesJudged whether a merge has evaluated and kept its tombstones, and no older segment has been
+     * @param tombstonesEvaluated whether a merge has evaluated and kept its tombstones, and no older segment has been
      *     merged since
      * @param tombstonesDue whether its tombstones were never evaluated, or enough has been reclaimed to re-evaluate
      *     them
@@ -39,14 +39,14 @@ public final class ManualMergePicker {
      */
     record Candidate(
             SegmentStats stats,
-            boolean tombstonesJudged,
+            boolean tombstonesEvaluated,
             boolean tombstonesDue,
             boolean tombstonesKept,
             @Nullable String refused) {
 
         /** Creates a candidate without tombstone retention. */
-        Candidate(SegmentStats stats, boolean tombstonesJudged, boolean tombstonesDue, @Nullable String refused) {
-            this(stats, tombstonesJudged, tombstonesDue, false, refused);
+        Candidate(SegmentStats stats, boolean tombstonesEvaluated, boolean tombstonesDue, @Nullable String refused) {
+            this(stats, tombstonesEvaluated, tombstonesDue, false, refused);
         }
 
         long dead() {
@@ -110,7 +110,7 @@ public final class ManualMergePicker {
             return 0;
         }
         SegmentStats stats = candidate.stats;
-        boolean changes = !candidate.tombstonesJudged;
+        boolean changes = !candidate.tombstonesEvaluated;
         for (Candidate other : segments) {
             boolean older = other.stats.minVersion() < stats.maxVersion() && other.stats.id() != stats.id();
             if (older && other.dead() > 0) {

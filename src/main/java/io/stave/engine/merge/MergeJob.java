@@ -115,8 +115,8 @@ final class MergeJob {
         return workers.stream().mapToLong(worker -> worker.newestDropped).max().orElse(0);
     }
 
-    private long sum(ToLongFunction<MergeWorker> figure) {
-        return workers.stream().mapToLong(figure).sum();
+    private long sum(ToLongFunction<MergeWorker> metric) {
+        return workers.stream().mapToLong(metric).sum();
     }
 
     /**

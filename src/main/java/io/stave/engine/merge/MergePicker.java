@@ -82,7 +82,7 @@ final class MergePicker {
         /**
          * An upper bound on the bytes to copy: tombstones may have to stay, and expired records may become tombstones.
          */
-        long most() {
+        long maxBytes() {
             return stats.length() - stats.deadBytes() + stats.expiredBytes() - SegmentHeader.LENGTH;
         }
     }
@@ -150,18 +150,18 @@ final class MergePicker {
         MergePolicy policy = terms.policy;
         long gain = inputs.stream().mapToLong(Input::gain).sum();
         double average = (double) gain / total;
-        double least = Double.MAX_VALUE;
+        double minShare = Double.MAX_VALUE;
         if (gain > 0 && gain >= GarbageThreshold.forMerging(policy, total, terms.few)) {
-            least = average;
+            minShare = average;
         }
         if (terms.pressure != DiskPressure.NONE) {
-            least = terms.pressure == DiskPressure.OF_DELETES ? 0 : Math.min(least, policy.deadRatio() / QUARTER);
+            minShare = terms.pressure == DiskPressure.OF_DELETES ? 0 : Math.min(minShare, policy.deadRatio() / QUARTER);
         }
         List<Input> wanted = new ArrayList<>();
         long worth = 0;
         for (Input input : inputs) {
             boolean alone = input.share() >= policy.segmentDeadRatio() || input.gain >= policy.segmentDeadBytes();
-            if (input.gain > 0 && (alone || input.share() >= least)) {
+            if (input.gain > 0 && (alone || input.share() >= minShare)) {
                 wanted.add(input);
                 worth += input.gain;
             }
@@ -182,8 +182,8 @@ final class MergePicker {
         Comparator<Input> order = Comparator.comparingDouble(Input::share).reversed();
         List<Input> sorted = new ArrayList<>(wanted);
         sorted.sort(order.thenComparingLong(input -> input.stats.id()));
-        if (!sorted.isEmpty() && sorted.get(0).most() > terms.room / 2) {
-            sorted.sort(Comparator.comparingLong(Input::most));
+        if (!sorted.isEmpty() && sorted.get(0).maxBytes() > terms.room / 2) {
+            sorted.sort(Comparator.comparingLong(Input::maxBytes));
         }
         return fill(sorted);
     }
@@ -191,18 +191,18 @@ final class MergePicker {
     private List<Input> fill(List<Input> sorted) {
         List<Input> round = new ArrayList<>();
         long copied = 0;
-        long most = 0;
+        long maxBytes = 0;
         for (Input input : sorted) {
             copied += input.copied() - SegmentHeader.LENGTH;
-            most += input.most();
+            maxBytes += input.maxBytes();
             boolean fits = round.isEmpty()
-                    ? most <= terms.room
-                    : copied <= terms.length * terms.threads && most <= terms.room / 2;
+                    ? maxBytes <= terms.room
+                    : copied <= terms.length * terms.threads && maxBytes <= terms.room / 2;
             if (fits) {
                 round.add(input);
             } else {
                 copied -= input.copied() - SegmentHeader.LENGTH;
-                most -= input.most();
+                maxBytes -= input.maxBytes();
             }
         }
         return round;

@@ -412,8 +412,8 @@ public final class Merger {
      * Marks the tombstones of these segments as evaluated. Re-evaluating pays off only after reclaiming the garbage
      * they may shadow, and at least as many bytes as the evaluation has to read.
      */
-    private void markEvaluated(List<Segment> judged) {
-        for (Segment segment : judged) {
+    private void markEvaluated(List<Segment> evaluated) {
+        for (Segment segment : evaluated) {
             long dead = segments.list().stream()
                     .filter(other -> other != segment && other.minSequence() < segment.maxSequence())
                     .filter(other -> !other.damaged())

@@ -32,7 +32,7 @@ final class TombstoneRule {
 
     private final StoreDirectory directory;
     private final List<Segment> others;
-    private final int most;
+    private final int maxCount;
 
     private long[] fingerprints = new long[INITIAL_CAPACITY];
     private long[] sequences = new long[INITIAL_CAPACITY];
@@ -50,21 +50,21 @@ final class TombstoneRule {
         this(directory, live, inputs, MAX_TOMBSTONES);
     }
 
-    TombstoneRule(StoreDirectory directory, List<Segment> live, Set<Long> inputs, int most) {
+    TombstoneRule(StoreDirectory directory, List<Segment> live, Set<Long> inputs, int maxCount) {
         this.directory = directory;
         this.others =
                 live.stream().filter(segment -> !inputs.contains(segment.id())).toList();
-        this.most = most;
+        this.maxCount = maxCount;
     }
 
     /** Adds a tombstone from the inputs. */
     void consider(long fingerprint, long sequence) {
-        if (count == most) {
+        if (count == maxCount) {
             complete = false;
             return;
         }
         if (count == sequences.length) {
-            int capacity = Math.min(most, 2 * count);
+            int capacity = Math.min(maxCount, 2 * count);
             fingerprints = Arrays.copyOf(fingerprints, capacity);
             sequences = Arrays.copyOf(sequences, capacity);
         }

@@ -105,9 +105,9 @@ final class RecordRun extends KeyRun {
         expiry = expires ? RecordFormat.expiry(record, 0) : RecordFormat.NO_EXPIRY;
     }
 
-    /** Reads the first {@code most} bytes of a record, and returns its flags. */
-    private int fill(int from, int most) throws IOException {
-        int unused = file.read(record.limit(most).position(0), Integer.toUnsignedLong(from));
+    /** Reads the first {@code maxBytes} bytes of a record, and returns its flags. */
+    private int fill(int from, int maxBytes) throws IOException {
+        int unused = file.read(record.limit(maxBytes).position(0), Integer.toUnsignedLong(from));
         record.clear();
         return RecordFormat.flags(record, 0);
     }

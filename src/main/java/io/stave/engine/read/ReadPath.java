@@ -73,9 +73,9 @@ public final class ReadPath {
         /** Looks up a key, filling {@code into} if it is present. */
         public boolean find(long high, int low, Key key, Location into) {
             if (overlay != null) {
-                Overlay.Result answer = overlay.find(high, low, into);
-                if (answer != Overlay.Result.UNKNOWN) {
-                    return answer == Overlay.Result.PRESENT;
+                Overlay.Result result = overlay.find(high, low, into);
+                if (result != Overlay.Result.UNKNOWN) {
+                    return result == Overlay.Result.PRESENT;
                 }
             }
             return keydir.find(high, low, key, into);

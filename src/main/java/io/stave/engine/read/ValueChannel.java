@@ -179,8 +179,8 @@ final class ValueChannel implements BlobReader {
             return (int) available(Integer.MAX_VALUE);
         }
 
-        private long available(long most) {
-            return Math.min(most, Math.max(0, size() - position));
+        private long available(long maxBytes) {
+            return Math.min(maxBytes, Math.max(0, size() - position));
         }
 
         @Override

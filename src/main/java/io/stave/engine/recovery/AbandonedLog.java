@@ -50,15 +50,15 @@ final class AbandonedLog {
      * Returns the end offsets of the non-empty unsealed segments by id, or null if a writer may still be appending or
      * they cannot be synced.
      *
-     * @param patient see {@link StoreLock#isAbandoned}
+     * @param mayWait see {@link StoreLock#isAbandoned}
      * @throws NoSuchFileException if {@code manifest} was replaced concurrently
      * @throws CorruptionException if recovery would throw it
      */
     @SuppressWarnings("ReferenceEquality") // identity is meant
     @Nullable
-    Map<Long, Long> ends(Manifest manifest, boolean patient) throws IOException {
+    Map<Long, Long> ends(Manifest manifest, boolean mayWait) throws IOException {
         if (manifest != inspected) {
-            if (!StoreLock.isAbandoned(directory, manifest, patient)) {
+            if (!StoreLock.isAbandoned(directory, manifest, mayWait)) {
                 return null;
             }
             ends = syncAll(inspect(manifest));

@@ -142,10 +142,10 @@ public final class StoreLock implements Closeable {
      * Whether the writer that installed {@code manifest} is gone, so that its segments are no longer appended to. This
      * is the case if the lock is free or is held by a successor that is still recovering.
      *
-     * @param patient whether to wait briefly for a successor that has just acquired the lock to identify itself
+     * @param mayWait whether to wait briefly for a successor that has just acquired the lock to identify itself
      * @throws NoSuchFileException if the MANIFEST has been replaced in the meantime
      */
-    public static boolean isAbandoned(StoreDirectory directory, Manifest manifest, boolean patient) throws IOException {
+    public static boolean isAbandoned(StoreDirectory directory, Manifest manifest, boolean mayWait) throws IOException {
         String before = "";
         for (int attempt = 0; attempt < READER_ATTEMPTS; attempt++) {
             Properties owner = readOwner(directory);
@@ -159,7 +159,7 @@ public final class StoreLock implements Closeable {
                 return true;
             }
             String now = owner.toString();
-            if (!patient || (now.equals(before) && !owner.isEmpty() && !isOfEndedProcess(owner))) {
+            if (!mayWait || (now.equals(before) && !owner.isEmpty() && !isOfEndedProcess(owner))) {
                 return false;
             }
             // A new holder may not have written OWNER yet, which can take a while on a busy machine.

@@ -104,10 +104,10 @@ final class VisibilityCheck {
      */
     private boolean findCurrent() {
         Overlay over = snapshot.point().overlay();
-        Overlay.Result answer =
+        Overlay.Result result =
                 over == null ? Overlay.Result.UNKNOWN : over.find(fingerprint.high, fingerprint.low, present);
-        return answer == Overlay.Result.UNKNOWN
+        return result == Overlay.Result.UNKNOWN
                 ? keydir.find(fingerprint.high, fingerprint.low, range, present)
-                : answer == Overlay.Result.PRESENT;
+                : result == Overlay.Result.PRESENT;
     }
 }

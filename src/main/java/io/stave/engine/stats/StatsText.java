@@ -51,15 +51,15 @@ final class StatsText {
                 .toList();
     }
 
-    private static void append(StringBuilder text, String prefix, Record figures) {
-        for (RecordComponent component : figures.getClass().getRecordComponents()) {
-            append(text, prefix + component.getName(), value(component, figures));
+    private static void append(StringBuilder text, String prefix, Record metrics) {
+        for (RecordComponent component : metrics.getClass().getRecordComponents()) {
+            append(text, prefix + component.getName(), value(component, metrics));
         }
     }
 
     private static void append(StringBuilder text, String name, Object value) {
-        if (value instanceof Record figures) {
-            append(text, name + '.', figures);
+        if (value instanceof Record metrics) {
+            append(text, name + '.', metrics);
         } else if (value instanceof List<?> list) {
             appendList(text, name, list);
         } else {
@@ -76,9 +76,9 @@ final class StatsText {
         }
     }
 
-    private static Object value(RecordComponent component, Record figures) {
+    private static Object value(RecordComponent component, Record metrics) {
         try {
-            return component.getAccessor().invoke(figures);
+            return component.getAccessor().invoke(metrics);
         } catch (IllegalAccessException | InvocationTargetException e) {
             throw new LinkageError(component + " of a public record", e);
         }

@@ -69,7 +69,7 @@ public final class GroupCommit {
         this.reads = store.reads();
         this.health = store.health();
         this.counters = store.counters();
-        this.changeSignal = store.news();
+        this.changeSignal = store.signal();
         this.periodicSync = periodicSync;
         this.controller = controller;
         this.garbage = garbage;

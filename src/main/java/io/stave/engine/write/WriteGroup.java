@@ -19,10 +19,10 @@ final class WriteGroup {
     private static final int MAX_SHORT_BYTES = 64 * 1024;
 
     /** An asynchronous write and the result that it completes with when the group finishes. */
-    record AsyncWrite<R>(CompletableFuture<R> future, R answer, long bytes) {
+    record AsyncWrite<R>(CompletableFuture<R> future, R result, long bytes) {
         void complete(@Nullable RuntimeException failure) {
             if (failure == null) {
-                future.complete(answer);
+                future.complete(result);
             } else {
                 future.completeExceptionally(failure);
             }

@@ -155,11 +155,11 @@ public final class WriteQueue implements Barrier {
     }
 
     /**
-     * Copies a request into a group and returns a future of the result that {@code answer} supplies once the conditions
+     * Copies a request into a group and returns a future of the result that {@code result} supplies once the conditions
      * are evaluated. The {@code stave-complete} worker completes futures in request order, including those with failed
      * conditions.
      */
-    public <R> CompletableFuture<R> writeAsync(WriteRequest request, Overflow overflow, Supplier<R> answer) {
+    public <R> CompletableFuture<R> writeAsync(WriteRequest request, Overflow overflow, Supplier<R> result) {
         // Start both first: if a thread cannot be created, the write must not join a group.
         committer.start();
         completer.start();
@@ -185,7 +185,7 @@ public final class WriteQueue implements Barrier {
                 WriteGroup joined = request.join(groups);
                 WriteGroup group =
                         joined == null ? groups.groupFor(0) : joined; // failed conditions complete in order too
-                group.addAsync(new WriteGroup.AsyncWrite<>(future, answer.get(), request.bytes()));
+                group.addAsync(new WriteGroup.AsyncWrite<>(future, result.get(), request.bytes()));
                 async.acquire(request.bytes());
                 lead = claimLead();
             } finally {

@@ -238,9 +238,9 @@ public final class BackupScheduler implements AutoCloseable {
     public String problem() {
         Instant time = newest;
         String last = time == null ? "there is no backup yet" : "the newest backup is from " + time;
-        String unanswered = stalledOperation;
-        if (!unanswered.isEmpty()) {
-            return "the backup is making no progress, and " + last + ": " + unanswered;
+        String stalled = stalledOperation;
+        if (!stalled.isEmpty()) {
+            return "the backup is making no progress, and " + last + ": " + stalled;
         }
         if (!failure.isEmpty()) {
             return "backups are failing, and " + last + ": " + failure;

@@ -28,11 +28,12 @@ import org.jspecify.annotations.Nullable;
  * its files. Any number of processes may use a repository concurrently, without locks.
  *
  * <p><b>Why a needed file is never deleted.</b> A new backup may reuse a file only if it was uploaded recently or a
- * live backup lists it, and a long-running backup rechecks this every few hours. The files of a deleted backup, and all
- * newly uploaded files, are kept for {@link #GRACE_PERIOD}. By then the new backup is complete or has pinned its files
- * with a provisional manifest in {@code running/}. If it is interrupted, that manifest stays for the same period, and
- * the node's next backup may reuse its files. A new backup never relies on an expired one, unless that is the newest of
- * its server.
+ * live backup lists it, and a long-running backup rechecks this every few hours. A backup is live if it has not expired
+ * or is the newest backup of its server.
+ *
+ * <p>The files of a deleted backup, and all newly uploaded files, are kept for {@link #GRACE_PERIOD}. By then the new
+ * backup is complete or has pinned its files with a provisional manifest in {@code running/}. If the backup is
+ * interrupted, that manifest stays for the same period, and the node's next backup may reuse the files it lists.
  */
 public final class Repository implements AutoCloseable {
 

@@ -24,19 +24,19 @@ final class S3ResponseValidator implements ExecutionInterceptor {
 
     @Override
     public Optional<InputStream> modifyHttpResponseContent(
-            Context.ModifyHttpResponse answer, ExecutionAttributes attributes) {
-        if (answer.httpRequest().method() == SdkHttpMethod.HEAD) {
-            return answer.responseBody(); // its Content-Length describes the omitted body
+            Context.ModifyHttpResponse context, ExecutionAttributes attributes) {
+        if (context.httpRequest().method() == SdkHttpMethod.HEAD) {
+            return context.responseBody(); // its Content-Length describes the omitted body
         }
-        return answer.responseBody().map(body -> {
-            InputStream whole = answer.httpResponse()
+        return context.responseBody().map(body -> {
+            InputStream whole = context.httpResponse()
                     .firstMatchingHeader("Content-Length")
                     .<InputStream>map(length -> new LengthCheckedStream(body, Long.parseLong(length.strip())))
                     .orElse(body);
-            boolean successful = answer.httpResponse().isSuccessful();
-            return successful && answer.request() instanceof GetObjectRequest
+            boolean successful = context.httpResponse().isSuccessful();
+            return successful && context.request() instanceof GetObjectRequest
                     ? whole // a file, possibly large: the reader resumes if it is truncated
-                    : read(whole, successful && answer.request() instanceof ListObjectsV2Request);
+                    : read(whole, successful && context.request() instanceof ListObjectsV2Request);
         });
     }
 

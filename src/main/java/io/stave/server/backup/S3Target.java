@@ -279,9 +279,9 @@ final class S3Target implements BackupTarget {
         if (from > 0) {
             request.range("bytes=" + from + "-");
         }
-        ResponseInputStream<GetObjectResponse> answer;
+        ResponseInputStream<GetObjectResponse> reply;
         try {
-            answer = call(() -> client.getObject(request.build()));
+            reply = call(() -> client.getObject(request.build()));
         } catch (BackupException e) {
             if (e.getCause() instanceof S3Exception refusal && refusal.statusCode() == RANGE_NOT_SATISFIABLE) {
                 return InputStream.nullInputStream();
@@ -289,8 +289,8 @@ final class S3Target implements BackupTarget {
             throw e;
         }
         boolean isWhole =
-                answer.response().sdkHttpResponse().statusCode() != PARTIAL_CONTENT; // some proxies ignore ranges
-        return from > 0 && isWhole ? new SectionInputStream(answer, from, Long.MAX_VALUE) : answer;
+                reply.response().sdkHttpResponse().statusCode() != PARTIAL_CONTENT; // some proxies ignore ranges
+        return from > 0 && isWhole ? new SectionInputStream(reply, from, Long.MAX_VALUE) : reply;
     }
 
     @Override

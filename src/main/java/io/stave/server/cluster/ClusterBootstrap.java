@@ -115,10 +115,10 @@ public final class ClusterBootstrap {
         if (address != null) {
             requireFree(address);
         }
-        JoinResponse answer;
+        JoinResponse response;
         PeerId self;
         try (PeerNetwork network = new PeerNetwork(null, invitation.forClient())) {
-            answer = requestJoin(new ControlPlane(network), invitation);
+            response = requestJoin(new ControlPlane(network), invitation);
             self = chosen != null
                     ? chosen
                     : newMember(freeAddress(
@@ -131,17 +131,17 @@ public final class ClusterBootstrap {
         }
         Base64.Decoder decoder = Base64.getDecoder();
         Path next = stage(data);
-        CertificateAuthority.of(decoder.decode(answer.certificate()), decoder.decode(answer.key()))
+        CertificateAuthority.of(decoder.decode(response.certificate()), decoder.decode(response.key()))
                 .write(next);
         commit(
                 data,
                 next,
                 new NodeFile(
                         self,
-                        NodeFile.peers(answer.members()),
-                        answer.replaces(),
+                        NodeFile.peers(response.members()),
+                        response.replaces(),
                         State.JOINING,
-                        Epochs.NONE.fromPeer(answer.epoch())));
+                        Epochs.NONE.fromPeer(response.epoch())));
     }
 
     /** Retries, because all nodes may be starting at the same time. */

@@ -122,7 +122,7 @@ public final class ClusterClient implements AutoCloseable {
 
     private boolean responds(PeerId node) {
         return control.ask(node.getEndpoint(), StateProtocol.MEMBERS, new Empty())
-                .handle((answer, failure) -> failure == null)
+                .handle((response, failure) -> failure == null)
                 .join();
     }
 

@@ -290,7 +290,7 @@ public final class ClusterService implements KeyValueService {
 
     @Override
     public boolean runsScriptsInTransactions() {
-        return node.forms().has(FeatureVersions.REDIS_TRANSACTIONS);
+        return node.featureVersions().has(FeatureVersions.REDIS_TRANSACTIONS);
     }
 
     @Override
@@ -304,8 +304,8 @@ public final class ClusterService implements KeyValueService {
     }
 
     @Override
-    public void answerSurveys(UnaryOperator<byte[]> responder) {
-        shards.messenger().answerSurveys(responder);
+    public void setSurveyResponder(UnaryOperator<byte[]> responder) {
+        shards.messenger().setSurveyResponder(responder);
     }
 
     @Override

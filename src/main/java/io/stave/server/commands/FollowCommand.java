@@ -113,11 +113,11 @@ public final class FollowCommand implements Callable<Integer> {
         long printed = System.nanoTime();
         while (!stopRequested.await(TICK_MILLIS, TimeUnit.MILLISECONDS)) {
             Status status = follower.status();
-            boolean isNews = status.complete() && !wasComplete;
-            if (isNews || System.nanoTime() - printed >= pause.toNanos()) {
+            boolean justCompleted = status.complete() && !wasComplete;
+            if (justCompleted || System.nanoTime() - printed >= pause.toNanos()) {
                 terminal.out().println(describe(status));
                 terminal.out().flush();
-                wasComplete |= isNews;
+                wasComplete |= justCompleted;
                 printed = System.nanoTime();
             }
         }

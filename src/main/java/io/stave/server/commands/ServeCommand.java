@@ -376,7 +376,8 @@ public final class ServeCommand implements Callable<Integer> {
         Duration keep = OptionValues.time("--backup-keep", backupKeep == null ? "7d" : backupKeep);
         if (every.compareTo(MIN_BACKUP_INTERVAL) < 0 || keep.compareTo(every) < 0) {
             throw new CommandException(
-                    ExitCode.USAGE, "--backup-every must be at least 10s, and --backup-keep no less than that");
+                    ExitCode.USAGE,
+                    "--backup-every must be at least 10s, and --backup-keep must not be shorter than --backup-every");
         }
         try {
             return new BackupScheduler.Plan(OptionValues.target("--backup", backup), every, keep);

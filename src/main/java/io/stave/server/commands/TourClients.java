@@ -96,8 +96,8 @@ final class TourClients implements AutoCloseable {
         boolean done = connection.getResponseCode() == HttpURLConnection.HTTP_OK;
         // Drain the response so that the connection can be reused.
         try (InputStream in = done ? connection.getInputStream() : connection.getErrorStream()) {
-            String answer = new String(in.readAllBytes(), StandardCharsets.UTF_8);
-            return done ? answer : null;
+            String response = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+            return done ? response : null;
         }
     }
 

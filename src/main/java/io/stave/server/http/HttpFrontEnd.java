@@ -233,7 +233,7 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
 
     /** Serves the read-only endpoints. */
     private void report(Exchange exchange, String path) {
-        Runnable answer =
+        Runnable respond =
                 switch (path) {
                     case "/livez" -> () -> StatusHandler.live(exchange);
                     case "/readyz" -> () -> reports.ready(exchange);
@@ -257,7 +257,7 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
                     default -> file(exchange, path);
                 };
         if (checkMethod(exchange, "GET", "HEAD")) {
-            answer.run();
+            respond.run();
         }
     }
 

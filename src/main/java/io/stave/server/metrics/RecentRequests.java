@@ -190,7 +190,7 @@ public final class RecentRequests {
         return rest;
     }
 
-    private static double rounded(double figure) {
-        return Math.round(figure * 1_000) / 1_000.0;
+    private static double rounded(double metric) {
+        return Math.round(metric * 1_000) / 1_000.0;
     }
 }

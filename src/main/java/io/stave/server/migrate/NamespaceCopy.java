@@ -419,9 +419,9 @@ final class NamespaceCopy {
         }
     }
 
-    private static <T extends @Nullable Object> T join(CompletableFuture<T> answer) {
+    private static <T extends @Nullable Object> T join(CompletableFuture<T> future) {
         try {
-            return answer.join();
+            return future.join();
         } catch (CompletionException e) {
             throw ServiceException.refusal(ServiceException.cause(e));
         }

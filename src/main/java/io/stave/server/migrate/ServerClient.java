@@ -163,12 +163,12 @@ final class ServerClient {
                 int status = connection.getResponseCode();
                 try (InputStream in = status < 400 ? connection.getInputStream() : connection.getErrorStream()) {
                     // Drain the response so that the connection can be reused.
-                    byte[] answer = in == null ? new byte[0] : in.readAllBytes();
+                    byte[] responseBody = in == null ? new byte[0] : in.readAllBytes();
                     if (status == 200) {
-                        return answer;
+                        return responseBody;
                     }
                     if (last || (status != 409 && status != 429 && status != 503)) {
-                        throw errorFor(status, answer);
+                        throw errorFor(status, responseBody);
                     }
                 }
             } catch (RdbException e) {
@@ -217,9 +217,9 @@ final class ServerClient {
     }
 
     /** {@return the exception for an error response} */
-    CommandException errorFor(int status, byte[] answer) {
+    CommandException errorFor(int status, byte[] responseBody) {
         String message = "";
-        try (JsonParser json = Json.FACTORY.createParser(answer)) {
+        try (JsonParser json = Json.FACTORY.createParser(responseBody)) {
             while (json.nextToken() != null) {
                 if (json.currentToken() == JsonToken.FIELD_NAME && "message".equals(json.currentName())) {
                     message = json.nextTextValue();

@@ -19,8 +19,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the followed server or cluster over HTTP. Requests are not retried: an {@link IOException} signals a transient
- * failure, and a {@link io.stave.cli.common.CommandException} a permanent one.
+ * The HTTP client with which a {@link Follower} reads keys and changes from its source: the Stave server or cluster
+ * that it replicates into a local store. Requests are not retried: an {@link IOException} signals a transient failure,
+ * and a {@link io.stave.cli.common.CommandException} a permanent one.
  */
 final class SourceServer {
 
@@ -221,22 +222,22 @@ final class SourceServer {
     }
 
     /** Drains the response so that the connection can be reused. */
-    private static byte[] read(@Nullable InputStream answer) throws IOException {
-        if (answer == null) {
+    private static byte[] read(@Nullable InputStream responseBody) throws IOException {
+        if (responseBody == null) {
             return new byte[0];
         }
-        try (answer) {
-            return answer.readAllBytes();
+        try (responseBody) {
+            return responseBody.readAllBytes();
         }
     }
 
-    private static Page page(byte[] answer) throws IOException {
+    private static Page page(byte[] responseBody) throws IOException {
         List<Entry> entries = new ArrayList<>();
         String cursor = null;
         String changes = null;
         boolean more = false;
         boolean lagging = false;
-        try (JsonParser json = Json.FACTORY.createParser(answer)) {
+        try (JsonParser json = Json.FACTORY.createParser(responseBody)) {
             JsonToken unused = json.nextToken();
             while (json.nextToken() == JsonToken.FIELD_NAME) {
                 String name = json.currentName();

@@ -84,10 +84,10 @@ public final class IncomingValue implements RespParser.LargeArgumentSink {
     }
 
     /** Executes a {@link Put} of the key in argument 1, with the value at {@code index}, which may be chunked. */
-    public void put(CommandArgs words, int index, long expiry, Condition condition, Reply<Outcome> answer) {
+    public void put(CommandArgs words, int index, long expiry, Condition condition, Reply<Outcome> reply) {
         if (words.length(index) <= CommandArgs.MAX_BUFFERED_LENGTH) {
             NamespacedKey key = client.key(words, 1);
-            client.execute(new Put(key, words.bytes(index), null, expiry, condition, false), answer);
+            client.execute(new Put(key, words.bytes(index), null, expiry, condition, false), reply);
         } else if (client.queue() != null) {
             client.reject("ERR values in a transaction are limited to " + CommandArgs.MAX_BUFFERED_LENGTH + " bytes");
         } else if (!client.deferUntilIdle()) {
@@ -97,7 +97,7 @@ public final class IncomingValue implements RespParser.LargeArgumentSink {
                 throw rejection != null ? rejection : CommandArgs.tooLong();
             }
             current = null;
-            client.await(write.commit(expiry, condition).whenComplete((outcome, failure) -> write.close()), answer);
+            client.await(write.commit(expiry, condition).whenComplete((outcome, failure) -> write.close()), reply);
         }
     }
 }

@@ -22,7 +22,7 @@ final class PendingReply<T extends @Nullable Object> extends LoopCompletion
     /** Whether the reply is suppressed. */
     final boolean silent;
 
-    private final Reply<T> answer;
+    private final Reply<T> reply;
 
     // Written by the completing thread, and safely published to the event loop through its queue.
     private @Nullable T result;
@@ -46,14 +46,14 @@ final class PendingReply<T extends @Nullable Object> extends LoopCompletion
             boolean isWrite,
             long bytes,
             boolean silent,
-            Reply<T> answer) {
+            Reply<T> reply) {
         super(connection);
         this.definition = definition;
         this.began = began;
         this.isWrite = isWrite;
         this.bytes = bytes;
         this.silent = silent;
-        this.answer = answer;
+        this.reply = reply;
     }
 
     /** Accepts the result on any thread. */
@@ -93,7 +93,7 @@ final class PendingReply<T extends @Nullable Object> extends LoopCompletion
 
     void write(RespOutput out) {
         if (failure == null) {
-            out.write(answer, result);
+            out.write(reply, result);
         } else {
             out.error(RedisErrors.line(failure));
         }

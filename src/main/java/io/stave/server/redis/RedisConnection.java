@@ -312,11 +312,11 @@ public final class RedisConnection extends ChannelInboundHandlerAdapter implemen
     }
 
     /** Accepts a result from the service. May be called on any thread. */
-    void enqueue(LoopCompletion answer) {
+    void enqueue(LoopCompletion completion) {
         if (context.executor().inEventLoop() && running) {
-            answer.deliver();
+            completion.deliver();
         } else {
-            frontEnd.arrived(answer);
+            frontEnd.arrived(completion);
         }
     }
 

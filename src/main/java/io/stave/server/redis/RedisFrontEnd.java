@@ -139,12 +139,12 @@ public final class RedisFrontEnd {
     }
 
     /** Queues a completion for the event loop. May be called on any thread. */
-    void arrived(LoopCompletion answer) {
+    void arrived(LoopCompletion completion) {
         LoopCompletion before;
         do {
             before = arrived.get();
-            answer.next = before;
-        } while (!arrived.compareAndSet(before, answer));
+            completion.next = before;
+        } while (!arrived.compareAndSet(before, completion));
         if (before == null) {
             eventLoop.execute(this::drainCompletions);
         }
@@ -152,20 +152,20 @@ public final class RedisFrontEnd {
 
     private void drainCompletions() {
         LoopCompletion last = arrived.getAndSet(null);
-        for (LoopCompletion answer = last; answer != null; answer = answer.next) {
+        for (LoopCompletion completion = last; completion != null; completion = completion.next) {
             try {
-                answer.deliver();
+                completion.deliver();
             } catch (RuntimeException | OutOfMemoryError e) {
-                answer.connection.fail(e); // continue with the other connections
+                completion.connection.fail(e); // continue with the other connections
             }
         }
-        for (LoopCompletion answer = last; answer != null; answer = answer.next) {
+        for (LoopCompletion completion = last; completion != null; completion = completion.next) {
             try {
-                if (answer.connection.replies().isReady()) {
-                    answer.connection.run();
+                if (completion.connection.replies().isReady()) {
+                    completion.connection.run();
                 }
             } catch (RuntimeException | OutOfMemoryError e) {
-                answer.connection.fail(e);
+                completion.connection.fail(e);
             }
         }
     }

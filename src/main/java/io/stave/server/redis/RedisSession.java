@@ -239,32 +239,32 @@ public class RedisSession {
     }
 
     /** Reads a key. */
-    public void read(NamespacedKey key, Reply<@Nullable Value> answer) {
+    public void read(NamespacedKey key, Reply<@Nullable Value> replyWriter) {
         if (queue == null) {
-            replies().read(key, consistency, answer);
+            replies().read(key, consistency, replyWriter);
         } else {
             enqueue(
                     queue,
                     List.of(new Command.Get(key)),
-                    (outcome, out) -> out.write(answer, outcome.result().value()));
+                    (outcome, out) -> out.write(replyWriter, outcome.result().value()));
         }
     }
 
     /** Executes one service command. */
-    public void execute(Command command, Reply<Outcome> answer) {
+    public void execute(Command command, Reply<Outcome> replyWriter) {
         if (queue == null) {
-            replies().execute(command, answer);
+            replies().execute(command, replyWriter);
         } else {
-            enqueue(queue, List.of(command), answer);
+            enqueue(queue, List.of(command), replyWriter);
         }
     }
 
     /** Executes a few commands atomically. The outcome has a result for each. */
-    public void executeAtomically(List<Command> commands, Reply<Outcome> answer) {
+    public void executeAtomically(List<Command> commands, Reply<Outcome> replyWriter) {
         if (queue == null) {
-            replies().execute(commands, replies().cost(), answer);
+            replies().execute(commands, replies().cost(), replyWriter);
         } else {
-            enqueue(queue, commands, answer);
+            enqueue(queue, commands, replyWriter);
         }
     }
 
@@ -274,12 +274,12 @@ public class RedisSession {
      * @param words the arguments; if there are very many, the commands are built on a worker thread
      */
     public void execute(
-            CommandArgs words, BiFunction<CommandArgs, Namespace, List<Command>> commands, Reply<Outcome> answer) {
+            CommandArgs words, BiFunction<CommandArgs, Namespace, List<Command>> commands, Reply<Outcome> replyWriter) {
         TransactionQueue transaction = queue;
         if (words.count() <= OFFLOAD_THRESHOLD || connection == null) {
             List<Command> all = commands.apply(words, namespace);
             all.forEach(command -> hotKeys.onRequest(namespace, command.key()));
-            executeAtomically(all, answer);
+            executeAtomically(all, replyWriter);
         } else if (!deferUntilIdle()) {
             long cost = words.cost();
             CommandArgs own = connection().detachWords();
@@ -292,10 +292,10 @@ public class RedisSession {
                                 made.thenCompose(all ->
                                         service().execute(new ServiceTransaction(all, List.of(), false, null), level)),
                                 cost,
-                                answer);
+                                replyWriter);
             } else {
                 replies().await(made, cost, (all, out) -> {
-                    transaction.add(all, cost, answer);
+                    transaction.add(all, cost, replyWriter);
                     out.queued();
                 });
             }
@@ -308,9 +308,9 @@ public class RedisSession {
      * @param commands builds one command per argument after the command name
      */
     public void executeEach(
-            CommandArgs words, BiFunction<CommandArgs, Namespace, List<Command>> commands, Reply<Outcome> answer) {
+            CommandArgs words, BiFunction<CommandArgs, Namespace, List<Command>> commands, Reply<Outcome> replyWriter) {
         if (queue != null || connection == null || !service().isSharded() || isInOneSlot(words)) {
-            execute(words, commands, answer);
+            execute(words, commands, replyWriter);
         } else if (!deferUntilIdle()) {
             long cost = words.cost();
             CommandArgs own = connection().detachWords();
@@ -321,7 +321,7 @@ public class RedisSession {
                             offload(() -> commands.apply(own, chosen))
                                     .thenCompose(all -> service().executeEach(all, level)),
                             cost,
-                            answer);
+                            replyWriter);
         }
     }
 
@@ -348,19 +348,19 @@ public class RedisSession {
     }
 
     /** Replies without calling the service. */
-    public void reply(Reply<@Nullable Void> answer) {
+    public void reply(Reply<@Nullable Void> replyWriter) {
         if (queue == null) {
-            replies().reply(answer);
+            replies().reply(replyWriter);
         } else {
-            enqueue(queue, List.of(), (outcome, out) -> out.write(answer, null));
+            enqueue(queue, List.of(), (outcome, out) -> out.write(replyWriter, null));
         }
     }
 
-    private void enqueue(TransactionQueue transaction, List<Command> commands, Reply<Outcome> answer) {
+    private void enqueue(TransactionQueue transaction, List<Command> commands, Reply<Outcome> replyWriter) {
         if (connection == null) {
-            transaction.add(commands, 0, answer);
+            transaction.add(commands, 0, replyWriter);
         } else {
-            transaction.add(commands, replies().cost(), answer);
+            transaction.add(commands, replies().cost(), replyWriter);
             replies().reply((nothing, out) -> out.queued());
         }
     }
@@ -372,8 +372,8 @@ public class RedisSession {
     }
 
     /** Replies when the future completes, holding back the next command until then. Not for use in a transaction. */
-    public <T extends @Nullable Object> void await(CompletableFuture<T> future, Reply<T> answer) {
-        replies().await(future, replies().cost(), answer);
+    public <T extends @Nullable Object> void await(CompletableFuture<T> future, Reply<T> replyWriter) {
+        replies().await(future, replies().cost(), replyWriter);
     }
 
     /** Runs a task on a worker thread so that it does not block the event loop. */

@@ -101,27 +101,27 @@ public final class ReplySequencer {
     }
 
     /** Replies immediately, or after any earlier replies. */
-    public void reply(Reply<@Nullable Void> answer) {
+    public void reply(Reply<@Nullable Void> replyWriter) {
         if (pending.isEmpty()) {
-            replyNow(answer, null);
+            replyNow(replyWriter, null);
         } else {
-            add(answer, false, cost).done = true;
+            add(replyWriter, false, cost).done = true;
         }
     }
 
-    private <T extends @Nullable Object> void replyNow(Reply<T> answer, @Nullable T result) {
+    private <T extends @Nullable Object> void replyNow(Reply<T> replyWriter, @Nullable T result) {
         RespOutput out = frontEnd.output();
         int place = out.length();
-        out.write(answer, result);
+        out.write(replyWriter, result);
         frontEnd.tally().add(definition, began, !out.isError(place), connection);
         written(out, place, silent);
     }
 
     /** Reads a key, observing all earlier commands on this connection. */
-    void read(NamespacedKey key, Consistency consistency, Reply<@Nullable Value> answer) {
+    void read(NamespacedKey key, Consistency consistency, Reply<@Nullable Value> replyWriter) {
         if (pending.hasWrites()) {
             PendingReply<Outcome> reply = add(
-                    (outcome, out) -> writeRead(answer, outcome.result().value(), out),
+                    (outcome, out) -> writeRead(replyWriter, outcome.result().value(), out),
                     true,
                     cost + ESTIMATED_READ_BYTES);
             writes.add(reply, new Command.Get(key));
@@ -129,7 +129,7 @@ public final class ReplySequencer {
         }
         CompletableFuture<@Nullable Value> value = shared.service().get(key, consistency);
         if (!pending.isEmpty() || !value.isDone() || value.isCompletedExceptionally()) {
-            Reply<@Nullable Value> later = (found, out) -> writeRead(answer, found, out);
+            Reply<@Nullable Value> later = (found, out) -> writeRead(replyWriter, found, out);
             var unused = value.whenComplete(add(later, false, cost + ESTIMATED_READ_BYTES));
             return;
         }
@@ -138,18 +138,18 @@ public final class ReplySequencer {
         long length = found == null ? 0 : found.bytes().length;
         connection.addWork(length);
         if (length <= MemoryBudget.UNCOUNTED) {
-            replyNow(answer, found);
+            replyNow(replyWriter, found);
         } else if (share.tryReserve(length)) {
-            replyNow(answer, found);
+            replyNow(replyWriter, found);
             share.release(length);
         } else {
             throw ResultSizes.noMemory(definition);
         }
     }
 
-    private void writeRead(Reply<@Nullable Value> answer, @Nullable Value found, RespOutput out) {
+    private void writeRead(Reply<@Nullable Value> replyWriter, @Nullable Value found, RespOutput out) {
         countRead(found);
-        out.write(answer, found);
+        out.write(replyWriter, found);
     }
 
     private void countRead(@Nullable Value found) {
@@ -159,29 +159,29 @@ public final class ReplySequencer {
     }
 
     /** Submits a command to the service. */
-    void execute(Command command, Reply<Outcome> answer) {
-        writes.add(add(answer, true, cost), command);
+    void execute(Command command, Reply<Outcome> replyWriter) {
+        writes.add(add(replyWriter, true, cost), command);
     }
 
     /** Submits commands to be applied atomically. {@code bytes} is their memory cost. */
-    public void execute(List<Command> commands, long bytes, Reply<Outcome> answer) {
-        writes.add(add(answer, true, bytes), commands);
+    public void execute(List<Command> commands, long bytes, Reply<Outcome> replyWriter) {
+        writes.add(add(replyWriter, true, bytes), commands);
     }
 
     /** Submits a procedure call, ordered after earlier calls. */
-    public void call(Procedure.Call call, Reply<byte[]> answer) {
-        calls.add(add(answer, true, cost), call);
+    public void call(Procedure.Call call, Reply<byte[]> replyWriter) {
+        calls.add(add(replyWriter, true, cost), call);
     }
 
     /** Replies when the future completes. Until then the next command waits, and {@code bytes} counts as in use. */
-    public <T extends @Nullable Object> void await(CompletableFuture<T> future, long bytes, Reply<T> answer) {
-        PendingReply<T> reply = add(answer, true, bytes);
+    public <T extends @Nullable Object> void await(CompletableFuture<T> future, long bytes, Reply<T> replyWriter) {
+        PendingReply<T> reply = add(replyWriter, true, bytes);
         pending.setBarrier();
         var unused = future.whenComplete(reply);
     }
 
-    private <T extends @Nullable Object> PendingReply<T> add(Reply<T> answer, boolean isWrite, long bytes) {
-        PendingReply<T> reply = new PendingReply<>(connection, definition, began, isWrite, bytes, silent, answer);
+    private <T extends @Nullable Object> PendingReply<T> add(Reply<T> replyWriter, boolean isWrite, long bytes) {
+        PendingReply<T> reply = new PendingReply<>(connection, definition, began, isWrite, bytes, silent, replyWriter);
         pending.add(reply);
         return reply;
     }

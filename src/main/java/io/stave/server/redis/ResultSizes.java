@@ -27,29 +27,29 @@ public final class ResultSizes {
     private ResultSizes() {}
 
     /** Returns whether a result of this size must be encoded on a worker thread. */
-    static boolean isLarge(@Nullable Object answer, long bytes) {
+    static boolean isLarge(@Nullable Object response, long bytes) {
         return bytes > LARGE_REPLY_BYTES
-                || (answer instanceof Outcome outcome && outcome.results().size() > LARGE_REPLY_RESULTS);
+                || (response instanceof Outcome outcome && outcome.results().size() > LARGE_REPLY_RESULTS);
     }
 
     /** {@return the approximate size of a result, ignoring small fixed costs} */
-    public static long bytes(@Nullable Object answer) {
+    public static long bytes(@Nullable Object response) {
         long bytes = 0;
-        if (answer instanceof Value value) {
+        if (response instanceof Value value) {
             bytes = value.bytes().length;
-        } else if (answer instanceof byte[] reply) {
+        } else if (response instanceof byte[] reply) {
             bytes = reply.length;
-        } else if (answer instanceof Outcome outcome) {
+        } else if (response instanceof Outcome outcome) {
             for (Result result : outcome.results()) {
                 Value value = result.value();
                 bytes += value == null ? 0 : value.bytes().length;
             }
-        } else if (answer instanceof Page page) {
+        } else if (response instanceof Page page) {
             for (Item item : page.items()) {
                 Value value = item.value();
                 bytes += OVERHEAD + item.key().length + (value == null ? 0 : value.bytes().length);
             }
-        } else if (answer instanceof List<?> list) {
+        } else if (response instanceof List<?> list) {
             for (Object element : list) {
                 bytes += element instanceof byte[] key ? OVERHEAD + key.length : OVERHEAD;
             }

@@ -56,13 +56,13 @@ final class ScriptPipeline {
             shard = own;
             calls.add(next.call);
         }
-        CompletableFuture<List<byte[]>> answers;
+        CompletableFuture<List<byte[]>> results;
         try {
-            answers = service.call(calls);
+            results = service.call(calls);
         } catch (RuntimeException | OutOfMemoryError e) { // otherwise the calls would never get a reply
-            answers = CompletableFuture.failedFuture(e);
+            results = CompletableFuture.failedFuture(e);
         }
-        var unused = answers.whenComplete(new BatchResult());
+        var unused = results.whenComplete(new BatchResult());
     }
 
     /** Discards unsent calls when the connection closes. */
@@ -75,7 +75,7 @@ final class ScriptPipeline {
             implements BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> {
 
         // Written by the completing thread, and safely published to the event loop through its queue.
-        private @Nullable List<byte[]> answers;
+        private @Nullable List<byte[]> results;
         private @Nullable Throwable failure;
 
         BatchResult() {
@@ -84,7 +84,7 @@ final class ScriptPipeline {
 
         @Override
         public void accept(@Nullable List<byte[]> found, @Nullable Throwable thrown) {
-            answers = found;
+            results = found;
             failure = thrown;
             connection.enqueue(this);
         }
@@ -95,10 +95,10 @@ final class ScriptPipeline {
             if (waiting.isEmpty()) {
                 return; // the connection has closed
             }
-            if (answers == null) {
+            if (results == null) {
                 waiting.remove().reply.complete(null, failure);
             } else {
-                answers.forEach(answer -> waiting.remove().reply.complete(answer, null));
+                results.forEach(result -> waiting.remove().reply.complete(result, null));
             }
             send();
         }

@@ -20,7 +20,7 @@ public final class TransactionQueue {
             out.reply(Objects.requireNonNull(outcome.result().value()).bytes());
 
     /** One Redis command: the range of results that belongs to it, and how to reply. */
-    private record Part(int first, int count, Reply<Outcome> answer) {}
+    private record Part(int first, int count, Reply<Outcome> replyWriter) {}
 
     /** A script and its position among the service commands. */
     public record QueuedScript(int commandsBefore, Call call) {}
@@ -43,10 +43,10 @@ public final class TransactionQueue {
     }
 
     /** Adds a Redis command, given as its service commands and memory cost. */
-    void add(List<Command> more, long cost, Reply<Outcome> answer) {
+    void add(List<Command> more, long cost, Reply<Outcome> replyWriter) {
         if (!aborted) {
             bytes += cost;
-            parts.add(new Part(commands.size() + scripts.size(), more.size(), answer));
+            parts.add(new Part(commands.size() + scripts.size(), more.size(), replyWriter));
             commands.addAll(more);
         }
     }
@@ -108,7 +108,7 @@ public final class TransactionQueue {
 
     /** Writes the reply of a queue that holds a single command. */
     public void writeOne(Outcome outcome, RespOutput out) {
-        out.write(parts.get(0).answer, outcome);
+        out.write(parts.get(0).replyWriter, outcome);
     }
 
     /** Writes the replies to all commands. */
@@ -116,7 +116,7 @@ public final class TransactionQueue {
         out.array(parts.size());
         for (Part part : parts) {
             Outcome own = new Outcome(true, -1, outcome.results().subList(part.first, part.first + part.count));
-            out.write(part.answer, own);
+            out.write(part.replyWriter, own);
         }
     }
 }

@@ -8,8 +8,9 @@ import io.stave.server.util.MemoryBudget;
 import java.util.ArrayDeque;
 
 /**
- * Limits the concurrency of small commands that load whole values into memory: partial updates, copies, and reads by
- * clients whose values are large. One instance per event loop.
+ * Limits how many commands may load a stored value into memory at the same time. A request of a few bytes, such as
+ * APPEND, SETRANGE, EXPIRE or COPY, can load a large value, so request size alone does not bound memory use. Reads
+ * count too if the client has been reading large values. One instance per event loop.
  */
 final class ValueLoadLimiter {
 

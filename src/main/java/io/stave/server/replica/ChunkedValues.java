@@ -74,15 +74,15 @@ final class ChunkedValues {
     }
 
     <T extends @Nullable Object> CompletableFuture<T> work(Supplier<T> work) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
+        CompletableFuture<T> future = new CompletableFuture<>();
         workers.execute(() -> {
             try {
-                answer.complete(work.get());
+                future.complete(work.get());
             } catch (RuntimeException | OutOfMemoryError e) {
-                answer.completeExceptionally(ServiceException.refusal(e));
+                future.completeExceptionally(ServiceException.refusal(e));
             }
         });
-        return answer;
+        return future;
     }
 
     private static Chunks chunks(Value value) {

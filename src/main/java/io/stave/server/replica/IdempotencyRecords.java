@@ -50,39 +50,39 @@ final class IdempotencyRecords {
             return replay(key, known, request.digest());
         }
         Outcome outcome = first.get();
-        ByteBuffer answer = ByteBuffer.allocate(
+        ByteBuffer buffer = ByteBuffer.allocate(
                 HEADER_LENGTH + RESULT_LENGTH * outcome.results().size());
-        answer.put(request.digest())
+        buffer.put(request.digest())
                 .put((byte) (outcome.applied() ? 1 : 0))
                 .putInt(outcome.failed())
                 .putInt(outcome.results().size());
         for (Result result : outcome.results()) {
             Write write = outcome.applied() ? result.write() : null;
-            answer.put((byte) result.status().ordinal())
+            buffer.put((byte) result.status().ordinal())
                     .putLong(result.number())
                     .putInt(write == null ? 0 : batch.writesSince(write));
         }
-        Write unused = batch.put(key, Value.of(answer.array(), null, batch.now(), batch.now() + RETENTION_MILLIS, 0));
+        Write unused = batch.put(key, Value.of(buffer.array(), null, batch.now(), batch.now() + RETENTION_MILLIS, 0));
         return outcome;
     }
 
     private static Outcome replay(NamespacedKey key, Value known, byte[] digest) {
-        ByteBuffer answer = ByteBuffer.wrap(known.bytes());
+        ByteBuffer buffer = ByteBuffer.wrap(known.bytes());
         byte[] first = new byte[DIGEST_LENGTH];
-        answer.get(first);
+        buffer.get(first);
         if (!MessageDigest.isEqual(first, digest)) {
             throw new ServiceException(
                     Reason.IDEMPOTENCY_KEY_REUSED,
                     "another request was sent with this idempotency key; use a new key for each request");
         }
-        boolean applied = answer.get() == 1;
-        int failed = answer.getInt();
-        int count = answer.getInt();
+        boolean applied = buffer.get() == 1;
+        int failed = buffer.getInt();
+        int count = buffer.getInt();
         List<Result> results = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            Status status = STATUSES[answer.get()];
-            long number = answer.getLong();
-            int writesSince = answer.getInt();
+            Status status = STATUSES[buffer.get()];
+            long number = buffer.getLong();
+            int writesSince = buffer.getInt();
             results.add(
                     Result.replayed(status, number, writesSince == 0 ? null : new Earlier(key, known, writesSince)));
         }

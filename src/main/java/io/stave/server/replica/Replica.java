@@ -142,7 +142,7 @@ public final class Replica extends AbstractReplica {
     }
 
     private static long earliestSplit(Stave store) {
-        return offspring(store).stream().mapToLong(ChildShard::time).min().orElse(Long.MAX_VALUE);
+        return children(store).stream().mapToLong(ChildShard::time).min().orElse(Long.MAX_VALUE);
     }
 
     @Override

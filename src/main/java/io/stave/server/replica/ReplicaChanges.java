@@ -236,7 +236,7 @@ public final class ReplicaChanges {
         return found;
     }
 
-    private void attempt(Wanted wanted, long deadline, Executor workers, CompletableFuture<Found> answer) {
+    private void attempt(Wanted wanted, long deadline, Executor workers, CompletableFuture<Found> future) {
         try {
             Found found = wanted.after < 0 ? present() : recent(wanted);
             if (found == null) {
@@ -245,10 +245,10 @@ public final class ReplicaChanges {
             replica.requireSlots(wanted.slots);
             long left = deadline - System.nanoTime();
             if (!found.isKnown || wanted.after < 0 || found.reached > wanted.after || left <= 0) {
-                answer.complete(found);
+                future.complete(found);
                 return;
             }
-            Runnable again = () -> workers.execute(() -> attempt(wanted, deadline, workers, answer));
+            Runnable again = () -> workers.execute(() -> attempt(wanted, deadline, workers, future));
             if (!await(found.reached, again)) {
                 again.run();
                 return;
@@ -260,7 +260,7 @@ public final class ReplicaChanges {
                         }
                     });
         } catch (RuntimeException | OutOfMemoryError e) {
-            answer.completeExceptionally(e);
+            future.completeExceptionally(e);
         }
     }
 

@@ -23,11 +23,11 @@ public final class ReplicaDigest {
      *
      * <p>Keys of other shards are excluded, because each node deletes them at its own pace.
      *
-     * @param pace receives the size of each entry, and may block to throttle the scan
+     * @param throttle receives the size of each entry, and may block to throttle the scan
      * @return the applied index and the digest in hexadecimal
      * @throws CorruptionException if a record is corrupt
      */
-    public static String of(Snapshot snapshot, LongConsumer pace) {
+    public static String of(Snapshot snapshot, LongConsumer throttle) {
         MessageDigest digest;
         try {
             digest = MessageDigest.getInstance("SHA-256");
@@ -56,7 +56,7 @@ public final class ReplicaDigest {
                 for (int i = 0; i < sums.length; i++) {
                     sums[i] += one.getLong();
                 }
-                pace.accept(entry.key().length + entry.value().length);
+                throttle.accept(entry.key().length + entry.value().length);
             }
         }
         StringBuilder text = new StringBuilder().append(index).append(' ');

@@ -110,11 +110,11 @@ abstract class ReplicaReads {
     }
 
     /** {@return the child shards whose replicas may still have to be created from this data} */
-    public List<ChildShard> offspring() {
-        return read(() -> offspring(store()));
+    public List<ChildShard> children() {
+        return read(() -> children(store()));
     }
 
-    static List<ChildShard> offspring(Stave store) {
+    static List<ChildShard> children(Stave store) {
         byte[] prefix = NamespacedKey.clusterRecord(ChildShard.PREFIX).stored();
         List<ChildShard> all = new ArrayList<>();
         try (Range.Cursor<Entry> records = store.prefix(prefix).entries()) {
@@ -240,7 +240,7 @@ abstract class ReplicaReads {
      */
     public void deleteForeign(Runnable pause) {
         Slots own = slots();
-        if (own.equals(cleaned) || !offspring().isEmpty()) {
+        if (own.equals(cleaned) || !children().isEmpty()) {
             return;
         }
         read(() -> {

@@ -71,7 +71,7 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
     }
 
     static boolean isChangedBy(Command command) {
-        return command instanceof Command.Divide
+        return command instanceof Command.SplitShard
                 || command instanceof RaiseVersions
                 || command.key().equals(ExpiryTimeBase.BEHIND)
                 || ReplicaChanges.isMark(command.key());

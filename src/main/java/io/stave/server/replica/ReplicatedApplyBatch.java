@@ -7,8 +7,9 @@ import io.stave.server.service.KeyState.Write;
 import io.stave.server.service.NamespacedKey;
 
 /**
- * A batch of entries from a replicated log. Replicas group entries differently but must reach the same state, so no
- * decision here may depend on batch boundaries, the machine or quotas.
+ * Applies consecutive entries of a replicated log to the store as one batch. Replicas group entries differently but
+ * must reach the same state. So whether a command succeeds, and which version and timestamp it writes, must not depend
+ * on batch boundaries, the local machine or quotas.
  */
 final class ReplicatedApplyBatch extends ApplyBatch {
 

@@ -1,7 +1,7 @@
 package io.stave.server.service;
 
-import io.stave.server.service.Command.Divide;
 import io.stave.server.service.Command.RaiseVersions;
+import io.stave.server.service.Command.SplitShard;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -46,13 +46,13 @@ public record ChildShard(
     }
 
     /** Copies the inherited values into the record, since the parent's may change before a member makes its copy. */
-    static byte[] encode(Divide divide, KeyState parent) {
-        byte[] names = String.join(",", divide.members()).getBytes(StandardCharsets.US_ASCII);
-        byte[] range = divide.slots().encode();
-        int inherited = divide.inherits() ? 1 + 2 * Long.BYTES : 0;
+    static byte[] encode(SplitShard splitCommand, KeyState parent) {
+        byte[] names = String.join(",", splitCommand.members()).getBytes(StandardCharsets.US_ASCII);
+        byte[] range = splitCommand.slots().encode();
+        int inherited = splitCommand.inherits() ? 1 + 2 * Long.BYTES : 0;
         ByteBuffer record = ByteBuffer.allocate(range.length + inherited + names.length);
         record.put(range);
-        if (divide.inherits()) {
+        if (splitCommand.inherits()) {
             record.put(INHERITS);
             record.putLong(Value.number(parent.get(RaiseVersions.KEY)));
             record.putLong(Value.number(parent.get(ExpiryTimeBase.BEHIND)));

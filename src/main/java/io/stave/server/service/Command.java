@@ -28,7 +28,7 @@ public sealed interface Command
                 Command.Copy,
                 Command.AddChunk,
                 Command.DropChunks,
-                Command.Divide,
+                Command.SplitShard,
                 Command.RaiseVersions,
                 HandOff,
                 HashCommand {
@@ -557,9 +557,9 @@ public sealed interface Command
      * @param members the nodes of the new group
      * @param inherits whether the child inherits the epoch and clock offset, which the first release does not support
      */
-    record Divide(int group, Slots slots, List<String> members, boolean inherits) implements Command {
+    record SplitShard(int group, Slots slots, List<String> members, boolean inherits) implements Command {
 
-        public Divide(int group, Slots slots, List<String> members) {
+        public SplitShard(int group, Slots slots, List<String> members) {
             this(group, slots, members, true);
         }
 

@@ -147,9 +147,9 @@ public sealed interface HashCommand extends Command {
                 return Result.of(Status.NOT_A_NUMBER);
             }
             byte[] sum = NumericValues.format(number.add(by));
-            Value answer = Value.of(sum, null, state.now(), Value.NEVER, 0);
+            Value result = Value.of(sum, null, state.now(), Value.NEVER, 0);
             Write write = set(key, found, hash, new Field(name, sum), state);
-            return write == null ? Result.of(Status.TOO_LONG) : Result.done(answer, 0, write);
+            return write == null ? Result.of(Status.TOO_LONG) : Result.done(result, 0, write);
         }
 
         @Override

@@ -111,7 +111,7 @@ public interface KeyValueService extends AutoCloseable {
     }
 
     /** Sets the function that replies to the {@linkplain #survey queries} of peers. It must not block. */
-    default void answerSurveys(UnaryOperator<byte[]> responder) {}
+    default void setSurveyResponder(UnaryOperator<byte[]> responder) {}
 
     /**
      * Rejects a value before it is uploaded if it would exceed its namespace's quota. A cluster checks this only as the

@@ -66,7 +66,7 @@ class MergePickerTest {
                         true,
                         s.minVersion(),
                         s.maxVersion()),
-                candidate.tombstonesJudged(),
+                candidate.tombstonesEvaluated(),
                 candidate.tombstonesDue(),
                 null);
     }

@@ -65,7 +65,7 @@ class CommitDelayTest {
     }
 
     @Test
-    void commitDelayCountsWritersThatAlreadyJoined() {
+    void commitDelayWaitsOnlyForWritersNotYetInTheNextGroup() {
         commitDelay.joined();
         commitDelay.joined();
         groupEnds(3);

@@ -67,7 +67,7 @@ class ClusterCompressionTest extends TestNodes {
     }
 
     private static boolean allSupportCompression(ClusterService node) {
-        return node.shards().home().context().node().forms().has(FeatureVersions.COMPRESSION);
+        return node.shards().home().context().node().featureVersions().has(FeatureVersions.COMPRESSION);
     }
 
     private static boolean isCompressed(LocalShard shard) {

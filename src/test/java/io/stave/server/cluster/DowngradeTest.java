@@ -43,7 +43,8 @@ class DowngradeTest extends TestNodes {
                         .count()
                 == 3);
         until(() -> nodes.stream()
-                .allMatch(node -> node.shards().home().context().node().forms().has(FeatureVersions.LATEST)));
+                .allMatch(node ->
+                        node.shards().home().context().node().featureVersions().has(FeatureVersions.LATEST)));
         PeerId name = nodes.get(2).member().self();
         nodes.remove(2).close();
         CertificateAuthority authority = CertificateAuthority.read(NodeDirectory.of(directory.resolve("node2")));

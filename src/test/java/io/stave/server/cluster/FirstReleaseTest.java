@@ -18,7 +18,8 @@ class FirstReleaseTest extends TestNodes {
     @Test
     void logTimeJumpsToTheWallClockWhileAnOldReleaseNodeMayReturn() throws IOException {
         grow(3);
-        until(() -> nodes.get(0).shards().home().context().node().forms().has(FeatureVersions.LATEST));
+        until(() ->
+                nodes.get(0).shards().home().context().node().featureVersions().has(FeatureVersions.LATEST));
         nodes.remove(2).close();
         awaitUnreachable(1);
         NamespacedKey agreed = NamespacedKey.clusterRecord("reads");

@@ -91,7 +91,7 @@ class LateResponseTest {
             listener.init(null);
             try {
                 NodeContext node = NodeContext.of(directory, Runnable::run, NodeHost.of(directory), Map.of(), "");
-                node.forms().agreed(FeatureVersions.LATEST);
+                node.featureVersions().agreed(FeatureVersions.LATEST);
                 PeerId leader = new PeerId(link.address(), 0);
                 LeaderClient leaderClient =
                         new LeaderClient(new ShardClient(client::call, GroupContext.HOME), node, () -> leader, null);

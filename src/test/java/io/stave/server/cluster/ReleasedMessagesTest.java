@@ -99,7 +99,7 @@ class ReleasedMessagesTest {
                 List.of(),
                 exchange("state-anonymous", StateProtocol.STATE).report().replicas());
         NodeReport report = exchange("state", StateProtocol.STATE).report();
-        assertEquals(FeatureVersions.KNOWN_VERSIONS, report.forms());
+        assertEquals(FeatureVersions.KNOWN_VERSIONS, report.maxFeatureVersion());
         assertEquals("eu", report.state().region());
         StateResponse leaderless = exchange("state-leaderless", StateProtocol.STATE);
         assertTrue(leaderless.report().replicas().stream().anyMatch(replica -> replica.lastEntry() != null));

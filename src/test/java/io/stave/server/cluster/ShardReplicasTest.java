@@ -136,7 +136,7 @@ class ShardReplicasTest extends TestNodes {
         until(() -> hasShard(nodes.get(spare), 2));
         until(() -> !hasShard(nodes.get(spare), 2));
         // While one child is missing, all can still be recreated from the parent's data.
-        assertFalse(nodes.get(spare).member().replica().offspring().isEmpty());
+        assertFalse(nodes.get(spare).member().replica().children().isEmpty());
         restart(spare);
         sendChange(spare, ReplicaProtocol.DROP, 99);
         sendChange(spare, ReplicaProtocol.DROP, 99);
@@ -254,7 +254,7 @@ class ShardReplicasTest extends TestNodes {
         Path inTheWay =
                 Files.createFile(NodeDirectory.of(directory.resolve("node0")).resolve("shards"));
         requestSplit(1);
-        until(() -> !nodes.get(0).member().replica().offspring().isEmpty());
+        until(() -> !nodes.get(0).member().replica().children().isEmpty());
         RaftMember parent = nodes.get(0).member();
         parent.replica().close();
         var unused = nodes.get(0).shards().home().leader().execute(ServiceTransaction.of(new Add(key("a"), 1)));

@@ -104,9 +104,9 @@ class ConfigFileTest {
         }
     }
 
-    /** A user with data in such a directory must not get an empty store next to it. */
+    /** If a directory is literally named "shop # ...", stripping the comment would open an empty store in "shop". */
     @Test
-    void trailingCommentThatMatchesAnExistingDirectoryIsRejected() throws IOException {
+    void dataPathIsRejectedIfHashSignCouldBeACommentOrPartOfTheName() throws IOException {
         Path odd = directory.resolve("shop # where the data is");
         Path file = Files.writeString(directory.resolve("stave.conf"), "data = " + odd);
         assertEquals(

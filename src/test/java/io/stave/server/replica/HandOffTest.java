@@ -213,7 +213,7 @@ class HandOffTest {
                 .orElseThrow();
         at(1, put("log"));
         at(2, new Delete(KEY));
-        at(3, new Command.Divide(7, given, List.of("a:1:2")));
+        at(3, new Command.SplitShard(7, given, List.of("a:1:2")));
         List<String> digests = new ArrayList<>();
         for (int time = 4; time < 6; time++) {
             Idempotency once = new Idempotency(Namespace.DEFAULT, new byte[] {(byte) time}, new byte[32]);
@@ -221,7 +221,7 @@ class HandOffTest {
             Attempt<Outcome> noted = apply(time, ServiceTransaction.of(new Put(KEY.due(), new byte[] {(byte) time})));
             Path copy = directory.resolve("copy" + time);
             replica.checkpoint(copy);
-            ReplicaState.inherit(copy, replica.offspring().get(0));
+            ReplicaState.inherit(copy, replica.children().get(0));
             try (Replica made = new Replica(copy, unused -> new CompletableFuture<>(), Runnable::run)) {
                 digests.add(made.digest());
             }
@@ -291,7 +291,7 @@ class HandOffTest {
     @Test
     void hintedHandOffForAKeyMovedByASplitCarriesNoKnownVersion() {
         at(10, put("known"));
-        at(11, new Command.Divide(7, Slots.ALL, List.of("a:1:2")));
+        at(11, new Command.SplitShard(7, Slots.ALL, List.of("a:1:2")));
         HandOff late = replica.handOff(put("late"), START + 12);
         assertEquals(0, late.known());
         assertTrue(

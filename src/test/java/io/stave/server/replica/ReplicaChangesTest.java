@@ -168,7 +168,7 @@ class ReplicaChangesTest {
         Slots given = new Slots(0, Slots.of(key(1)) + 1);
         assertFalse(given.has(key(2)));
         append(ReplicaChanges.mark());
-        append(ServiceTransaction.of(new Command.Divide(2, given, List.of("a"))));
+        append(ServiceTransaction.of(new Command.SplitShard(2, given, List.of("a"))));
         for (int i = 0; i < 5; i++) {
             put(2, Value.NEVER);
             append(ServiceTransaction.of(new Delete(key(2))));
@@ -177,7 +177,7 @@ class ReplicaChangesTest {
         try (Replica parent = open(next())) {
             catchUp(parent, log.size(), random);
             var unused = parent.checkpoint(made);
-            ReplicaState.inherit(made, parent.offspring().get(0));
+            ReplicaState.inherit(made, parent.children().get(0));
         }
         log.subList(2, log.size()).clear();
         put(1, Value.NEVER);

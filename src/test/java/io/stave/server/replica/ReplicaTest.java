@@ -22,7 +22,6 @@ import io.stave.server.service.Command.AddChunk;
 import io.stave.server.service.Command.Append;
 import io.stave.server.service.Command.Copy;
 import io.stave.server.service.Command.Delete;
-import io.stave.server.service.Command.Divide;
 import io.stave.server.service.Command.DropChunks;
 import io.stave.server.service.Command.Get;
 import io.stave.server.service.Command.Put;
@@ -30,6 +29,7 @@ import io.stave.server.service.Command.PutNew;
 import io.stave.server.service.Command.RaiseVersions;
 import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.Command.SetRange;
+import io.stave.server.service.Command.SplitShard;
 import io.stave.server.service.Condition;
 import io.stave.server.service.Hash.Field;
 import io.stave.server.service.HashCommand.DeleteFields;
@@ -235,13 +235,13 @@ class ReplicaTest {
             apply(replica, 46, 1, new RaiseVersions(3));
             assertEquals(3 * epochStep + 47, put(replica, 47));
             replica.checkpoint(directory.resolve("backup"));
-            apply(replica, 48, 1, new Command.Divide(2, new Slots(0, Slots.of(KEY) + 1), List.of("a")));
+            apply(replica, 48, 1, new Command.SplitShard(2, new Slots(0, Slots.of(KEY) + 1), List.of("a")));
             assertEquals(
                     3 * epochStep + 48,
-                    replica.offspring().get(0).version(),
+                    replica.children().get(0).version(),
                     "the child shard's versions continue from the split");
             replica.checkpoint(directory.resolve("child"));
-            ReplicaState.inherit(directory.resolve("child"), replica.offspring().get(0));
+            ReplicaState.inherit(directory.resolve("child"), replica.children().get(0));
         }
         try (Replica child = open("child")) {
             assertEquals(3 * epochStep + 49, put(child, child.applied() + 1));
@@ -364,7 +364,7 @@ class ReplicaTest {
                     replica,
                     1,
                     1,
-                    new Divide(
+                    new SplitShard(
                             2, Slots.of(KEY) < half ? new Slots(half, Slots.COUNT) : new Slots(0, half), List.of("a")));
             replica.recount();
             assertEquals(Reason.QUOTA_EXCEEDED, replica.checkQuota(put).reason());
@@ -529,8 +529,8 @@ class ReplicaTest {
             apply(replica, 1, 1, new Put(KEY, new byte[1]));
             apply(replica, 2, 1, new AddChunk(KEY, 5, 0, new byte[4]));
             apply(replica, 3, 1, new AddChunk(stays, 6, 0, new byte[4]));
-            Command divide = new Divide(2, new Slots(0, Slots.of(KEY) + 1), List.of("a"));
-            apply(replica, 4, 1, divide);
+            Command split = new SplitShard(2, new Slots(0, Slots.of(KEY) + 1), List.of("a"));
+            apply(replica, 4, 1, split);
             assertEquals(
                     Reason.MOVED,
                     assertThrows(ServiceException.class, apply(replica, 5, 1, new Put(KEY, new byte[2]))::get)
@@ -549,9 +549,9 @@ class ReplicaTest {
 
             replica.deleteForeign(() -> {});
             replica.checkpoint(child);
-            ReplicaState.inherit(child, replica.offspring().get(0));
-            assertEquals(Status.DONE, status(replica, 6, divide), "a repeated split is idempotent");
-            assertEquals(Status.NOT_DONE, status(replica, 7, new Divide(3, Slots.ALL, List.of("a"))));
+            ReplicaState.inherit(child, replica.children().get(0));
+            assertEquals(Status.DONE, status(replica, 6, split), "a repeated split is idempotent");
+            assertEquals(Status.NOT_DONE, status(replica, 7, new SplitShard(3, Slots.ALL, List.of("a"))));
             apply(replica, 8, 1, new Delete(ChildShard.key(2)));
             replica.deleteForeign(() -> {});
             assertEquals(4, replica.readChunk(chunk(6), 0, 4).length, "the chunk belongs to an upload in progress");
@@ -571,7 +571,7 @@ class ReplicaTest {
                 key[0] = (byte) i;
                 apply(replica, i, 1, new Put(NamespacedKey.of(Namespace.DEFAULT, key), new byte[0]));
             }
-            apply(replica, 101, 1, new Divide(2, new Slots(0, Slots.COUNT - 1), List.of("a")));
+            apply(replica, 101, 1, new SplitShard(2, new Slots(0, Slots.COUNT - 1), List.of("a")));
             apply(replica, 102, 1, new Delete(ChildShard.key(2)));
             AtomicInteger batches = new AtomicInteger();
             replica.deleteForeign(batches::incrementAndGet);

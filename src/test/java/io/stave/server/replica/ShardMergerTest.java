@@ -11,8 +11,8 @@ import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
-import io.stave.server.service.Command.Divide;
 import io.stave.server.service.Command.Put;
+import io.stave.server.service.Command.SplitShard;
 import io.stave.server.service.Condition;
 import io.stave.server.service.ExpiryTimeBase;
 import io.stave.server.service.KeyValueService.Consistency;
@@ -116,7 +116,7 @@ class ShardMergerTest {
     @Test
     void mergingShardsIgnoresKeysThatMovedAwayInASplit() {
         Slots given = new Slots(0, Slots.of(KEY) + 1);
-        assertNull(get(merged(replica(HOUR, put(Value.NEVER), new Divide(2, given, List.of("a")))), KEY));
+        assertNull(get(merged(replica(HOUR, put(Value.NEVER), new SplitShard(2, given, List.of("a")))), KEY));
     }
 
     /** Log time was behind the wall clock. */

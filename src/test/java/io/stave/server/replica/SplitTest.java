@@ -10,10 +10,10 @@ import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.ChildShard;
 import io.stave.server.service.Command;
-import io.stave.server.service.Command.Divide;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Command.RaiseVersions;
 import io.stave.server.service.Command.SetExpiry;
+import io.stave.server.service.Command.SplitShard;
 import io.stave.server.service.Condition;
 import io.stave.server.service.ExpiryTimeBase;
 import io.stave.server.service.Namespace;
@@ -39,7 +39,7 @@ class SplitTest {
 
     private static final NamespacedKey KEY = NamespacedKey.of(Namespace.DEFAULT, new byte[] {1});
     private static final Put PUT = new Put(KEY, new byte[1]);
-    private static final Divide DIVIDE = new Divide(2, Slots.ALL, List.of("a"));
+    private static final SplitShard SPLIT = new SplitShard(2, Slots.ALL, List.of("a"));
 
     @TempDir
     private Path directory;
@@ -51,7 +51,7 @@ class SplitTest {
     /** Creates a child replica from the parent's current data. */
     private Replica child(Replica parent, String name) {
         var unused = parent.checkpoint(directory.resolve(name));
-        ReplicaState.inherit(directory.resolve(name), parent.offspring().get(0));
+        ReplicaState.inherit(directory.resolve(name), parent.children().get(0));
         return open(name);
     }
 
@@ -92,7 +92,7 @@ class SplitTest {
                 Replica survivor = open("survivor")) {
             long before = write(parent, 1);
             assertEquals(before, write(survivor, 1));
-            apply(parent, DIVIDE);
+            apply(parent, SPLIT);
             long lost;
             try (Replica child = child(parent, "child")) {
                 lost = write(child, 1);
@@ -108,7 +108,7 @@ class SplitTest {
             apply(parent, behind(-2 * HOUR));
             long soon = parent.state().timeOfDay(NOW) + HOUR;
             apply(parent, new Put(KEY, new byte[1], null, soon, Condition.NONE, false));
-            apply(parent, DIVIDE);
+            apply(parent, SPLIT);
             try (Replica child = child(parent, "child")) {
                 long shown = child.get(KEY).expiry();
                 apply(child, new SetExpiry(KEY, soon + 1, SetExpiry.When.ALWAYS));
@@ -123,7 +123,7 @@ class SplitTest {
         try (Replica parent = open("parent")) {
             apply(parent, behind(HOUR));
             write(parent, 1);
-            apply(parent, DIVIDE);
+            apply(parent, SPLIT);
             try (Replica early = child(parent, "early")) {
                 apply(parent, behind(2 * HOUR));
                 apply(parent, new RaiseVersions(2));
@@ -141,7 +141,7 @@ class SplitTest {
         try (Replica parent = open("parent")) {
             apply(parent, behind(HOUR));
             write(parent, 1);
-            Result divided = apply(parent, new Divide(2, Slots.ALL, List.of("a"), false));
+            Result divided = apply(parent, new SplitShard(2, Slots.ALL, List.of("a"), false));
             assertArrayEquals(
                     HexFormat.of().parseHex("000000000000400061"),
                     parent.get(ChildShard.key(2)).bytes());
@@ -157,7 +157,7 @@ class SplitTest {
     void lateChildReplicaStillHasAKeyThatExpiredInTheParent() {
         try (Replica parent = open("parent")) {
             apply(parent, new Put(KEY, new byte[1], null, NOW + 1_000, Condition.NONE, false));
-            apply(parent, DIVIDE);
+            apply(parent, SPLIT);
             try (Replica early = child(parent, "early")) {
                 tick(parent, NOW + 2_000);
                 try (Replica unmerged = child(parent, "unmerged")) {
@@ -178,7 +178,7 @@ class SplitTest {
     void pendingSplitDoesNotRetainExpiredKeysForever() {
         try (Replica parent = open("parent")) {
             apply(parent, new Put(KEY, new byte[1], null, NOW + 1_000, Condition.NONE, false));
-            apply(parent, DIVIDE);
+            apply(parent, SPLIT);
             tick(parent, NOW + 3_600_000);
             var unusedReport = parent.store().merge();
             try (Replica late = child(parent, "late")) {
@@ -191,7 +191,7 @@ class SplitTest {
     void parentShardRetainsExpiredKeysAcrossRestartsUntilTheSplitEnds() {
         try (Replica parent = open("parent")) {
             apply(parent, new Put(KEY, new byte[1], null, NOW + 1_000, Condition.NONE, false));
-            apply(parent, DIVIDE);
+            apply(parent, SPLIT);
             tick(parent, NOW + 2_000);
         }
         try (Replica parent = open("parent")) {
@@ -200,7 +200,7 @@ class SplitTest {
             try (Replica late = child(parent, "late")) {
                 assertNotNull(late.get(KEY));
             }
-            ChildShard made = parent.offspring().get(0);
+            ChildShard made = parent.children().get(0);
             apply(parent, new Command.Delete(ChildShard.key(made.group())));
             var unusedToo = parent.store().merge();
             var unusedCopy = parent.checkpoint(directory.resolve("copy"));

@@ -222,12 +222,12 @@ final class HintIndex {
         return find(first, last, key, -1);
     }
 
-    private int find(int first, int last, byte[] key, int mostOrder) {
+    private int find(int first, int last, byte[] key, int maxOrder) {
         int low = first;
         int high = last;
         while (low < high) {
             int middle = (low + high + 1) >>> 1;
-            if (Integer.signum(compare(middle, key)) <= mostOrder) {
+            if (Integer.signum(compare(middle, key)) <= maxOrder) {
                 low = middle;
             } else {
                 high = middle - 1;

@@ -160,10 +160,10 @@ public final class HintReader implements AutoCloseable {
     /**
      * Whether the hint file is guaranteed to list every key in the segment, even if fingerprints collide.
      *
-     * @param mostRecords an upper bound on the segment's record count
+     * @param maxRecords an upper bound on the segment's record count
      */
-    public boolean listsAllKeys(long mostRecords) {
-        return HintFormat.listsAllKeys(version) || entries >= mostRecords;
+    public boolean listsAllKeys(long maxRecords) {
+        return HintFormat.listsAllKeys(version) || entries >= maxRecords;
     }
 
     /** The number of entries, one per key in the segment. */

@@ -126,9 +126,9 @@ public final class HintSorter {
         int first = count == 0 ? 0 : keyAt(positions[0]);
         for (int i = 1; i < count && common > 0; i++) {
             int at = keyAt(positions[i]);
-            int most = Math.min(common, HintFormat.keyLength(entries, positions[i]));
-            int differs = Arrays.mismatch(bytes, first, first + most, bytes, at, at + most);
-            common = differs < 0 ? most : differs;
+            int maxBytes = Math.min(common, HintFormat.keyLength(entries, positions[i]));
+            int differs = Arrays.mismatch(bytes, first, first + maxBytes, bytes, at, at + maxBytes);
+            common = differs < 0 ? maxBytes : differs;
         }
         return common;
     }

@@ -204,56 +204,56 @@ public final class ClusterBackup {
 
     /** Polls all nodes until each has reached the step, and returns their last responses. */
     private Collection<ShareStatus> awaitStep(Step wanted, String run, Map<Endpoint, List<Integer>> plan) {
-        Map<Endpoint, ShareStatus> answers = new HashMap<>();
+        Map<Endpoint, ShareStatus> responses = new HashMap<>();
         long pause = MIN_POLL_MILLIS;
         while (true) {
             Map<Endpoint, CompletableFuture<ShareStatus>> asked = new HashMap<>();
             plan.forEach((node, numbers) -> asked.put(node, ask(node, wanted, run, numbers)));
-            asked.forEach((node, answer) -> {
-                ShareStatus report = awaitStatus(node, answer);
+            asked.forEach((node, response) -> {
+                ShareStatus report = awaitStatus(node, response);
                 if (report != null) {
-                    answers.put(node, report);
+                    responses.put(node, report);
                 }
             });
             if (wanted == Step.STORED) {
-                progress.at(sum(answers, ShareStatus::done), sum(answers, ShareStatus::total));
+                progress.at(sum(responses, ShareStatus::done), sum(responses, ShareStatus::total));
             }
-            if (answers.size() == plan.size()
-                    && answers.values().stream()
-                            .allMatch(answer -> answer.step().compareTo(wanted) >= 0)) {
-                return answers.values();
+            if (responses.size() == plan.size()
+                    && responses.values().stream()
+                            .allMatch(response -> response.step().compareTo(wanted) >= 0)) {
+                return responses.values();
             }
             sleep(pause);
             pause = Math.min(2 * pause, MAX_POLL_MILLIS);
         }
     }
 
-    private static long sum(Map<Endpoint, ShareStatus> answers, ToLongFunction<ShareStatus> field) {
-        return answers.values().stream().mapToLong(field).sum();
+    private static long sum(Map<Endpoint, ShareStatus> responses, ToLongFunction<ShareStatus> field) {
+        return responses.values().stream().mapToLong(field).sum();
     }
 
     /** A node's response; null after a transient failure. */
     private @Nullable ShareStatus awaitStatus(Endpoint node, CompletableFuture<ShareStatus> asked) {
-        ShareStatus answer;
+        ShareStatus response;
         try {
-            answer = asked.get();
+            response = asked.get();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new CancellationException("the backup was interrupted");
         } catch (ExecutionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
-            boolean hasAnswered = cause instanceof ServiceException refusal && refusal.getCause() == null;
-            if (hasAnswered || !members.replicas().containsKey(node)) {
+            boolean hasResponded = cause instanceof ServiceException refusal && refusal.getCause() == null;
+            if (hasResponded || !members.replicas().containsKey(node)) {
                 failed.add(node);
                 throw unavailable(node + ": " + cause.getMessage());
             }
             return null;
         }
-        if (answer.step() != Step.FAILED) {
-            return answer;
+        if (response.step() != Step.FAILED) {
+            return response;
         }
-        String problem = node + ": " + answer.problem();
-        String reason = answer.reason();
+        String problem = node + ": " + response.problem();
+        String reason = response.reason();
         if (!reason.isEmpty() && !reason.equals(Reason.NO_CHECKPOINT.name())) {
             throw new BackupException(
                     Stream.of(Reason.values())

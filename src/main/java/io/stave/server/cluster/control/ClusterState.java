@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  * @param joining the nodes that ask to join
  * @param regions the region of each node, and the primary region
  * @param epochs the history of forced recoveries from quorum loss
- * @param forms the stored feature version
+ * @param featureVersion the stored feature version
  * @param map the stored shard map
- * @param lasting for how many one-second ticks each {@link ShardCondition} has persisted
+ * @param conditionTicks for how many one-second ticks each {@link ShardCondition} has persisted
  */
 record ClusterState(
         PeerId self,
@@ -39,18 +39,18 @@ record ClusterState(
         Map<PeerId, Joining> joining,
         Regions regions,
         Epochs epochs,
-        int forms,
+        int featureVersion,
         ShardMap map,
-        Map<ShardCondition, Integer> lasting) {
+        Map<ShardCondition, Integer> conditionTicks) {
 
     /**
      * A node's request to join.
      *
      * @param region its region; empty if not set
      * @param replaced the member to remove once this node has caught up; null if none
-     * @param forms the highest feature version that it supports
+     * @param featureVersion the highest feature version that it supports
      */
-    record Joining(String region, @Nullable PeerId replaced, int forms) {}
+    record Joining(String region, @Nullable PeerId replaced, int featureVersion) {}
 
     /** The voters of the home group. */
     List<PeerId> voters() {
@@ -73,7 +73,7 @@ record ClusterState(
 
     /** For how many ticks a condition has held; 0 if it does not. */
     int ticks(ShardCondition condition) {
-        return lasting.getOrDefault(condition, 0);
+        return conditionTicks.getOrDefault(condition, 0);
     }
 
     /** Those of the given members that do not respond. */

@@ -144,10 +144,10 @@ public final class Controller implements AutoCloseable {
 
     private void readFeatureVersion(Replica replica) {
         NodeContext node = home.context().node();
-        if (!node.forms().has(FeatureVersions.LATEST)) {
-            node.forms().agreed(FeatureVersionPlanner.read(replica));
+        if (!node.featureVersions().has(FeatureVersions.LATEST)) {
+            node.featureVersions().agreed(FeatureVersionPlanner.read(replica));
         }
-        node.handOffs().setSupported(node.forms().has(FeatureVersions.HAND_OFFS));
+        node.handOffs().setSupported(node.featureVersions().has(FeatureVersions.HAND_OFFS));
     }
 
     /** Whether this node has stopped receiving updates. */
@@ -213,7 +213,7 @@ public final class Controller implements AutoCloseable {
                 membership.epochs(),
                 FeatureVersionPlanner.read(here.replica()),
                 shards.refresh(),
-                planners.lasting());
+                planners.conditionTicks());
     }
 
     JoinRequests joinRequests() {

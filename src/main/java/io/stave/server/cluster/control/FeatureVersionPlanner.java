@@ -43,8 +43,8 @@ final class FeatureVersionPlanner implements Planner {
      *
      * @throws ServiceException if its release is too old
      */
-    static void check(FeatureVersions forms, int supported) {
-        if (forms.has(supported + 1)) {
+    static void check(FeatureVersions featureVersions, int supported) {
+        if (featureVersions.has(supported + 1)) {
             String release = FeatureVersions.class.getPackage().getImplementationVersion();
             throw new ServiceException(
                     Reason.UNAVAILABLE,
@@ -62,10 +62,10 @@ final class FeatureVersionPlanner implements Planner {
         int known = state.members().stream()
                 .map(member ->
                         state.silent().contains(member) ? null : state.reports().get(member))
-                .mapToInt(report -> report == null ? 0 : report.forms())
+                .mapToInt(report -> report == null ? 0 : report.maxFeatureVersion())
                 .min()
                 .orElse(0);
-        return known > state.forms() ? new NodeStep.RaiseFeatureVersion(known) : null;
+        return known > state.featureVersion() ? new NodeStep.RaiseFeatureVersion(known) : null;
     }
 
     /** The transaction that stores a feature version. */

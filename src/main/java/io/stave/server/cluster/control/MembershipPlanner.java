@@ -32,8 +32,8 @@ final class MembershipPlanner implements Planner {
             return new NodeStep.FinishRoleChange(changing, false);
         }
         return state.joining().entrySet().stream()
-                .filter(request -> request.getValue().forms()
-                        >= state.forms()) // It may have asked just before the version was raised.
+                .filter(request -> request.getValue().featureVersion()
+                        >= state.featureVersion()) // It may have asked just before the version was raised.
                 .map(Map.Entry::getKey)
                 .filter(node -> !state.members().contains(node))
                 .findFirst()

@@ -70,7 +70,7 @@ public final class MembershipService {
     private final LocalMembership membership;
     private final Controller controller;
     private final Shards shards;
-    private final FeatureVersions forms;
+    private final FeatureVersions featureVersions;
 
     public MembershipService(
             CertificateAuthority authority,
@@ -85,7 +85,7 @@ public final class MembershipService {
         this.membership = membership;
         this.controller = controller;
         this.shards = shards;
-        this.forms = shards.home().context().node().forms();
+        this.featureVersions = shards.home().context().node().featureVersions();
     }
 
     /** Registers the handlers of {@link MembershipProtocol}. */
@@ -118,7 +118,7 @@ public final class MembershipService {
         } catch (IllegalArgumentException e) {
             return refused(String.valueOf(e.getMessage()));
         }
-        FeatureVersionPlanner.check(forms, request.featureVersion());
+        FeatureVersionPlanner.check(featureVersions, request.featureVersion());
         return CompletableFuture.completedFuture(new JoinResponse(
                 Base64.getEncoder().encodeToString(authority.encodedCertificate()),
                 Base64.getEncoder().encodeToString(authority.encodedKey()),
@@ -161,7 +161,7 @@ public final class MembershipService {
         if (peer == null) {
             return refused("the request names no node to add");
         }
-        FeatureVersionPlanner.check(forms, request.featureVersion());
+        FeatureVersionPlanner.check(featureVersions, request.featureVersion());
         List<PeerId> members = members();
         if (member.get().replica().get(removalKey(peer)) != null) {
             return members.contains(peer)

@@ -113,10 +113,10 @@ sealed interface NodeStep extends Step {
     }
 
     /** Stores the feature version that all nodes support; see {@link FeatureVersions}. */
-    record RaiseFeatureVersion(int forms) implements NodeStep {
+    record RaiseFeatureVersion(int featureVersion) implements NodeStep {
         @Override
         public CompletableFuture<?> execute(ClusterOperations cluster) {
-            return cluster.execute(GroupContext.HOME, FeatureVersionPlanner.storeVersion(forms));
+            return cluster.execute(GroupContext.HOME, FeatureVersionPlanner.storeVersion(featureVersion));
         }
     }
 }

@@ -33,9 +33,9 @@ public final class Placement {
          * Describes a node from its report.
          *
          * @param report null if it has not reported yet, in which case it keeps what it has
-         * @param answers whether it currently responds
+         * @param responds whether it currently responds
          */
-        public static Node of(String name, @Nullable NodeReport report, boolean answers) {
+        public static Node of(String name, @Nullable NodeReport report, boolean responds) {
             if (report == null) {
                 return new Node(name, "", MAX_WEIGHT, false);
             }
@@ -44,7 +44,7 @@ public final class Placement {
                     name,
                     report.zone(),
                     isUsual ? 1 : report.weight(),
-                    answers && !report.state().shortOfSpace());
+                    responds && !report.state().shortOfSpace());
         }
     }
 

@@ -28,7 +28,7 @@ final class Planners {
             new PlannerRunner("raising the feature version", new FeatureVersionPlanner()),
             new PlannerRunner("placing the shards", new ShardPlanner()));
 
-    private Map<ShardCondition, Integer> lasting = Map.of();
+    private Map<ShardCondition, Integer> conditionTicks = Map.of();
 
     /** The view at the previous tick. */
     private ShardView earlier = new ShardView(List.of(), List.of(), Map.of());
@@ -45,18 +45,18 @@ final class Planners {
     /** Called once per second on the leader. */
     void tick(ShardMap map, ShardView groups, Epochs epochs) {
         catchUp.observe(groups);
-        lasting = ShardCondition.count(map, groups, epochs, lasting, earlier, catchUp);
+        conditionTicks = ShardCondition.count(map, groups, epochs, conditionTicks, earlier, catchUp);
         earlier = groups;
     }
 
     /** Resets the counts, because this node is not the leader. */
     void reset() {
-        lasting = Map.of();
+        conditionTicks = Map.of();
     }
 
     /** For how many ticks each condition has held. */
-    Map<ShardCondition, Integer> lasting() {
-        return lasting;
+    Map<ShardCondition, Integer> conditionTicks() {
+        return conditionTicks;
     }
 
     /** The first step that any planner returns; null if there is nothing to do. */
@@ -67,8 +67,8 @@ final class Planners {
             hostAttempts = host.equals(lastHost) ? hostAttempts + 1 : 1;
             lastHost = host;
             if (hostAttempts >= MAX_HOST_ATTEMPTS) {
-                lasting = new LinkedHashMap<>(lasting);
-                lasting.put(ShardCondition.avoided(host.node()), 1);
+                conditionTicks = new LinkedHashMap<>(conditionTicks);
+                conditionTicks.put(ShardCondition.avoided(host.node()), 1);
             }
         } else if (step instanceof ShardStep.AddLearner) {
             lastHost = null;

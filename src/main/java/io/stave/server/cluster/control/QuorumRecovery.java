@@ -115,10 +115,10 @@ public final class QuorumRecovery {
         List<PeerId> all = allMembers();
         Set<PeerId> asked = new HashSet<>(all);
         asked.addAll(members.pollers());
-        return reports(asked).thenCompose(answers -> {
-            Map<PeerId, NodeReport> found = new HashMap<>(answers);
+        return reports(asked).thenCompose(replies -> {
+            Map<PeerId, NodeReport> found = new HashMap<>(replies);
             found.keySet().retainAll(all);
-            requireNewest(found, answers);
+            requireNewest(found, replies);
             List<PeerId> lost =
                     all.stream().filter(node -> !found.containsKey(node)).toList();
             long voters =

@@ -115,7 +115,7 @@ final class ReplicaPlanner implements Planner {
 
     /** A learner on an avoided node is abandoned at once, so that a little progress does not reverse the decision. */
     private static boolean isAbandoned(ClusterState state, int shard, PeerId member) {
-        return ShardCondition.isStuck(state.lasting(), state.groups(), shard, member)
+        return ShardCondition.isStuck(state.conditionTicks(), state.groups(), shard, member)
                 || (isAvoided(state, member.getEndpoint())
                         && state.ticks(new ShardCondition(Kind.REPLICA_BEHIND, shard, member)) > 0);
     }
@@ -166,9 +166,9 @@ final class ReplicaPlanner implements Planner {
         for (PeerId member : state.members()) {
             if (!state.map().leaving().contains(member.toString())) {
                 String region = regions.votes(member) ? regions.primary() : regions.of(member);
-                boolean answers = state.groups().responds(member.getEndpoint());
+                boolean isResponding = state.groups().responds(member.getEndpoint());
                 nodes.computeIfAbsent(region, unused -> new ArrayList<>())
-                        .add(Placement.Node.of(node(member), state.reports().get(member), answers));
+                        .add(Placement.Node.of(node(member), state.reports().get(member), isResponding));
             }
         }
         return nodes;
@@ -176,7 +176,7 @@ final class ReplicaPlanner implements Planner {
 
     /** Deletes orphaned replicas, and updates the members in the shard map. */
     private static @Nullable Step cleanUp(ClusterState state) {
-        for (Map.Entry<ShardCondition, Integer> seen : state.lasting().entrySet()) {
+        for (Map.Entry<ShardCondition, Integer> seen : state.conditionTicks().entrySet()) {
             ShardCondition condition = seen.getKey();
             PeerId replica = condition.replica();
             if (condition.kind() == Kind.REPLICA_ORPHANED && replica != null && seen.getValue() >= CONFIRM_TICKS) {

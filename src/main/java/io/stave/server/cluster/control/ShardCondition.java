@@ -64,8 +64,8 @@ record ShardCondition(Kind kind, int shard, @Nullable PeerId replica) {
     }
 
     /** Whether a replica has stalled for so long that another node should take its place. */
-    static boolean isStuck(Map<ShardCondition, Integer> lasting, ShardView groups, int shard, PeerId member) {
-        int ticks = lasting.getOrDefault(new ShardCondition(Kind.REPLICA_STALLED, shard, member), 0);
+    static boolean isStuck(Map<ShardCondition, Integer> conditionTicks, ShardView groups, int shard, PeerId member) {
+        int ticks = conditionTicks.getOrDefault(new ShardCondition(Kind.REPLICA_STALLED, shard, member), 0);
         long timeouts = groups.voters(shard).contains(member) ? VOTER_TIMEOUTS : 1;
         return ticks >= timeouts * CatchUpTracker.TIMEOUT_SECONDS + CatchUpTracker.loadSeconds(groups, shard, member);
     }
@@ -84,7 +84,7 @@ record ShardCondition(Kind kind, int shard, @Nullable PeerId replica) {
             Map<ShardCondition, Integer> before,
             ShardView earlier,
             CatchUpTracker catchUp) {
-        Map<ShardCondition, Integer> lasting =
+        Map<ShardCondition, Integer> conditionTicks =
                 new LinkedHashMap<>(); // Ordered, so that the same state yields the same step in any JVM.
         for (Part part : map.parts()) {
             if (part.number() != GroupContext.HOME) {
@@ -93,22 +93,22 @@ record ShardCondition(Kind kind, int shard, @Nullable PeerId replica) {
                 if (hasLostQuorum(part, groups, epochs)) {
                     found.add(new ShardCondition(Kind.QUORUM_LOST, part.number()));
                 }
-                found.forEach(condition -> lasting.put(condition, 1 + before.getOrDefault(condition, 0)));
+                found.forEach(condition -> conditionTicks.put(condition, 1 + before.getOrDefault(condition, 0)));
             }
         }
         before.forEach((condition, ticks) -> {
             if (condition.kind() == Kind.NODE_AVOIDED && ticks < AVOIDED_TICKS) {
-                lasting.put(condition, ticks + 1);
+                conditionTicks.put(condition, ticks + 1);
             }
         });
         for (Part part : map.shards()) {
             groups.all(part.number()).stream()
                     // A node that is down gets no replicas anyway, and need not be avoided once it returns.
                     .filter(member -> groups.responds(member.getEndpoint()))
-                    .filter(member -> isStuck(lasting, groups, part.number(), member))
-                    .forEach(member -> lasting.put(avoided(member.getEndpoint()), 1));
+                    .filter(member -> isStuck(conditionTicks, groups, part.number(), member))
+                    .forEach(member -> conditionTicks.put(avoided(member.getEndpoint()), 1));
         }
-        return lasting;
+        return conditionTicks;
     }
 
     private static List<ShardCondition> ofProgress(int number, ShardView groups, CatchUpTracker catchUp) {

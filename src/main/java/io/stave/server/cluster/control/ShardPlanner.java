@@ -50,7 +50,7 @@ final class ShardPlanner implements Planner {
     private static @Nullable Step continueSplit(ClusterState state) {
         ShardMap map = state.map();
         ShardView groups = state.groups();
-        boolean inherits = state.forms() >= FeatureVersions.INHERITANCE;
+        boolean inherits = state.featureVersion() >= FeatureVersions.INHERITANCE;
         for (Part part : map.parts()) {
             if (part.into() != 0 && !groups.voters(part.number()).isEmpty()) {
                 Slots given = new Slots(part.at(), part.slots().to());

@@ -49,7 +49,7 @@ sealed interface ShardStep extends Step {
      *
      * @param voters the shard's voters, which become those of the new shard
      * @param learners the shard's learners, which become those of the new shard
-     * @param inherits see {@link Command.Divide}
+     * @param inherits see {@link Command.SplitShard}
      */
     record Split(int from, int into, Slots slots, List<PeerId> voters, List<PeerId> learners, boolean inherits)
             implements ShardStep {
@@ -57,7 +57,7 @@ sealed interface ShardStep extends Step {
         public CompletableFuture<?> execute(ClusterOperations cluster) {
             List<String> names =
                     List.of(new Configuration(voters, learners).toString().split(","));
-            return cluster.execute(from, ServiceTransaction.of(new Command.Divide(into, slots, names, inherits)))
+            return cluster.execute(from, ServiceTransaction.of(new Command.SplitShard(into, slots, names, inherits)))
                     .thenAccept(outcome -> {
                         if (!outcome.result().done()) {
                             throw new ServiceException(

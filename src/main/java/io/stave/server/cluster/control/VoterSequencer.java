@@ -68,9 +68,9 @@ final class VoterSequencer {
 
     /** Whether the group would keep its quorum if a newly added voter failed at once. */
     private static boolean toleratesNewVoterFailure(Collection<PeerId> voters, Collection<PeerId> lost) {
-        long answering =
+        long responding =
                 voters.stream().filter(member -> !lost.contains(member)).count();
         // Two voters depend on each other, but there is no other way from one to three.
-        return voters.size() == 1 || answering > (voters.size() + 1) / 2;
+        return voters.size() == 1 || responding > (voters.size() + 1) / 2;
     }
 }

@@ -64,7 +64,7 @@ final class Appender {
         ServiceTransaction timed = transaction.at(times);
         boolean hasExpiry = timed != transaction;
         byte[] entry = hasExpiry ? TransactionCodec.encode(timed) : encoded;
-        int counting = context.node().forms().has(FeatureVersions.REDIS_TRANSACTIONS)
+        int counting = context.node().featureVersions().has(FeatureVersions.REDIS_TRANSACTIONS)
                 ? TransactionCodec.COUNTS_VALUES_ONCE
                 : 0;
         TransactionCodec.stamp(
@@ -76,7 +76,7 @@ final class Appender {
         }
         return applied.whenComplete((result, failure) -> context.clock().end(stamp))
                 .thenApply(result -> result.map(outcome -> {
-                    if (hasExpiry && context.node().forms().has(FeatureVersions.LIFETIMES)) {
+                    if (hasExpiry && context.node().featureVersions().has(FeatureVersions.LIFETIMES)) {
                         expiries.track(replica, transaction, outcome, times);
                     }
                     return replica.state().timeOfDay(outcome, transaction);
@@ -88,7 +88,7 @@ final class Appender {
      * {@link RaftLog#appendEntries}. Once a majority has, {@link ReplicaStateMachine#onApply} completes the proposal.
      */
     private CompletableFuture<Attempt<Outcome>> propose(byte[] entry, ServiceTransaction transaction) {
-        Proposal proposal = new Proposal(context.node().pace());
+        Proposal proposal = new Proposal(context.node().throttle());
         if (context.node().keys().hasListener()) {
             // Registered first, so that the apply thread publishes all key events, in log order.
             var unused = proposal.result().thenAccept(result -> {

@@ -56,8 +56,8 @@ public final class ExpirySync {
      */
     boolean pinToWallClock(Replica replica) {
         // An offset proves that the upgrade is complete, even if this node missed it.
-        boolean pinned =
-                context.node().forms().mayHaveFirstRelease() && replica.state().behind() == 0;
+        boolean pinned = context.node().featureVersions().mayHaveFirstRelease()
+                && replica.state().behind() == 0;
         ClusterClock wall = context.node().clock();
         if (pinned && wall.isKnown()) {
             context.clock().advanceTo(wall.millis());

@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * @param snapshots the number of snapshots taken to compact the log
  * @param snapshotBytes the snapshot bytes received
  * @param damage describes corruption found in the replica or its snapshot; empty if none
- * @param divided called on the apply thread when the group has given up slots in a split
+ * @param onSplit called on the apply thread when the group has given up slots in a split
  */
 public record GroupContext(
         int number,
@@ -32,14 +32,14 @@ public record GroupContext(
         AtomicLong snapshots,
         AtomicLong snapshotBytes,
         AtomicReference<String> damage,
-        Runnable divided) {
+        Runnable onSplit) {
 
     /**
      * The home group, which all nodes belong to. It holds all data or, in a sharded cluster, the cluster's metadata.
      */
     public static final int HOME = 1;
 
-    public static GroupContext of(int number, Path root, PeerId self, NodeContext node, Runnable divided) {
+    public static GroupContext of(int number, Path root, PeerId self, NodeContext node, Runnable onSplit) {
         return new GroupContext(
                 number,
                 root,
@@ -52,7 +52,7 @@ public record GroupContext(
                 new AtomicLong(),
                 new AtomicLong(),
                 new AtomicReference<>(""),
-                divided);
+                onSplit);
     }
 
     /**

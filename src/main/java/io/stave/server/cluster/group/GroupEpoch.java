@@ -31,15 +31,16 @@ public final class GroupEpoch {
     private final GroupContext context;
     private final RaftLog entries;
     private final Replica replica;
-    private final ReplicaStateMachine machine;
+    private final ReplicaStateMachine stateMachine;
     private final NodeImpl node;
     private final AtomicBoolean raising = new AtomicBoolean();
 
-    GroupEpoch(GroupContext context, RaftLog entries, Replica replica, ReplicaStateMachine machine, NodeImpl node) {
+    GroupEpoch(
+            GroupContext context, RaftLog entries, Replica replica, ReplicaStateMachine stateMachine, NodeImpl node) {
         this.context = context;
         this.entries = entries;
         this.replica = replica;
-        this.machine = machine;
+        this.stateMachine = stateMachine;
         this.node = node;
     }
 
@@ -71,7 +72,7 @@ public final class GroupEpoch {
     /** The last entry on this node, applied or not. */
     public LogId last() {
         LogId last = entries.lastId();
-        return last.compareTo(machine.loaded()) > 0 ? last : machine.loaded();
+        return last.compareTo(stateMachine.loaded()) > 0 ? last : stateMachine.loaded();
     }
 
     /**
@@ -97,7 +98,7 @@ public final class GroupEpoch {
             return true;
         }
         if (raising.compareAndSet(false, true)) {
-            Proposal raise = new Proposal(context.node().pace());
+            Proposal raise = new Proposal(context.node().throttle());
             var unused = raise.result().whenComplete((done, failure) -> raising.set(false));
             byte[] entry = TransactionCodec.encode(ServiceTransaction.of(new RaiseVersions(epoch)));
             node.apply(new Task(ByteBuffer.wrap(entry), raise));

@@ -74,7 +74,7 @@ final class JRaftInternals {
     static void ping(NodeImpl node, GroupContext context, PeerId other, int millis, Closure done) {
         RequestVoteRequest request =
                 emptyLogVoteRequest(context, other).setTerm(0).setPreVote(true).build();
-        RpcResponseClosure<Message> answered = new RpcResponseClosureAdapter<>() {
+        RpcResponseClosure<Message> response = new RpcResponseClosureAdapter<>() {
             @Override
             public void run(Status status) {
                 done.run(
@@ -83,7 +83,7 @@ final class JRaftInternals {
                                 : new Status(RaftError.EHOSTDOWN, "%s does not answer", other.getEndpoint()));
             }
         };
-        var unused = node.getRpcService().invokeWithDone(other.getEndpoint(), request, answered, millis);
+        var unused = node.getRpcService().invokeWithDone(other.getEndpoint(), request, response, millis);
     }
 
     private static RequestVoteRequest.Builder emptyLogVoteRequest(GroupContext context, PeerId to) {

@@ -6,13 +6,15 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clock by which the keys of a Raft group expire. Its reading in milliseconds, the <i>log time</i>, is stamped on
- * every log entry, so all replicas expire a key at the same point in the log. It advances at the rate of the leader's
- * monotonic clock, independently of any wall clock, so a key with a TTL of 30 seconds lives for 30 seconds.
+ * The clock by which the keys of a Raft group expire. Its reading in milliseconds is the <i>log time</i>. Every log
+ * entry carries a timestamp from this clock, so all replicas expire a key at the same point in the log. The clock
+ * advances at the rate of the leader's monotonic clock, independently of any wall clock.
  *
- * <p>A TTL counts from the acknowledgement, whose time the leader does not know when it appends the write. Entries are
- * therefore stamped {@link #SLACK_MILLIS} behind log time, and the clock stops once a write has waited
- * {@link #WAIT_MILLIS} for a quorum. The rest of the slack covers delivery of the response.
+ * <p>A key must live for its full TTL after the client receives the acknowledgement, but the leader must fix the expiry
+ * earlier, when it appends the write. To cover that gap, keys expire {@link #SLACK_MILLIS} late: an expiry is log time
+ * plus the TTL, but it is compared with entry timestamps, which are log time minus the slack. Waiting for a quorum uses
+ * at most {@link #WAIT_MILLIS} of the slack, because the clock pauses while a write waits longer. The rest covers
+ * delivery of the response.
  *
  * <p>Followers estimate log time from the entries they apply and from the leader's report each second, and continue
  * from there if elected.

@@ -21,13 +21,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param workers runs tasks that may block on disk I/O
  * @param scans runs tasks that may read all keys
- * @param pace throttles snapshot transfers to new replicas
+ * @param throttle throttles snapshot transfers to new replicas
  * @param handOffs decides what log entries must record for hand-offs
  * @param quotas the maximum bytes of keys and values, for each namespace that has a limit
  * @param region the node's region; empty if not set
  * @param compression how merges store the replicas' values; null to keep them as they are
  * @param epoch the current recovery epoch, see {@link QuorumRecovery}
- * @param forms the feature version that all nodes support
+ * @param featureVersions the feature version that all nodes support
  * @param procedures runs scripts
  * @param keys publishes key events
  */
@@ -37,13 +37,13 @@ public record NodeContext(
         NodeHost machine,
         ClusterClock clock,
         RaftLogStore log,
-        TransferThrottle pace,
+        TransferThrottle throttle,
         HandOffTracker handOffs,
         Map<Namespace, Long> quotas,
         String region,
         @Nullable Compression compression,
         AtomicLong epoch,
-        FeatureVersions forms,
+        FeatureVersions featureVersions,
         ProcedureRunner procedures,
         KeyEventSource keys) {
 
@@ -85,6 +85,6 @@ public record NodeContext(
     public Options withCompression(Options options) {
         return compression == null
                 ? options
-                : options.compression(compression, () -> forms.has(FeatureVersions.COMPRESSION));
+                : options.compression(compression, () -> featureVersions.has(FeatureVersions.COMPRESSION));
     }
 }

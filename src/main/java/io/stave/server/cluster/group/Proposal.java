@@ -17,12 +17,12 @@ import java.util.concurrent.CompletableFuture;
 public final class Proposal implements Closure {
 
     private final CompletableFuture<Attempt<Outcome>> result = new CompletableFuture<>();
-    private final TransferThrottle pace;
+    private final TransferThrottle throttle;
     private final long begun = System.nanoTime();
 
-    /** Creates a proposal that reports its latency to {@code pace}. */
-    public Proposal(TransferThrottle pace) {
-        this.pace = pace;
+    /** Creates a proposal that reports its latency to {@code throttle}. */
+    public Proposal(TransferThrottle throttle) {
+        this.throttle = throttle;
     }
 
     public CompletableFuture<Attempt<Outcome>> result() {
@@ -31,7 +31,7 @@ public final class Proposal implements Closure {
 
     /** Called by {@link ReplicaStateMachine} once the entry is committed and applied. */
     void applied(Attempt<Outcome> applied) {
-        pace.recordWriteLatency(System.nanoTime() - begun);
+        throttle.recordWriteLatency(System.nanoTime() - begun);
         result.complete(applied);
     }
 

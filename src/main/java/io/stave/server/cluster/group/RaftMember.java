@@ -58,7 +58,7 @@ public final class RaftMember implements AutoCloseable {
     private final GroupContext context;
     private final RaftLog entries;
     private final Replica replica;
-    private final ReplicaStateMachine machine;
+    private final ReplicaStateMachine stateMachine;
     private final NodeImpl node;
     private final PeerId self;
     private final ReadIndex readIndex;
@@ -86,15 +86,16 @@ public final class RaftMember implements AutoCloseable {
         RaftMember start(GroupContext context, TransactionLog log, StoreListener listener, boolean takesPart);
     }
 
-    RaftMember(GroupContext context, RaftLog entries, Replica replica, ReplicaStateMachine machine, NodeImpl node) {
+    RaftMember(
+            GroupContext context, RaftLog entries, Replica replica, ReplicaStateMachine stateMachine, NodeImpl node) {
         this.context = context;
         this.entries = entries;
         this.replica = replica;
-        this.machine = machine;
+        this.stateMachine = stateMachine;
         this.node = node;
         this.self = context.self();
         this.readIndex = new ReadIndex(node);
-        this.epoch = new GroupEpoch(context, entries, replica, machine, node);
+        this.epoch = new GroupEpoch(context, entries, replica, stateMachine, node);
         this.appender = new Appender(context, replica, node, readIndex);
     }
 
@@ -149,21 +150,22 @@ public final class RaftMember implements AutoCloseable {
             RaftLog entries = context.node().log().of(context.number());
             entries.protectApplied(replica::applied);
             entries.onDamage(context::damaged);
-            ReplicaStateMachine machine = new ReplicaStateMachine(context, replica, starting::getLastAppliedLogIndex);
+            ReplicaStateMachine stateMachine =
+                    new ReplicaStateMachine(context, replica, starting::getLastAppliedLogIndex);
             if (takesPart) {
                 RaftNodeOptions options = RaftNodeOptions.of(context, entries, network, () -> members(starting));
-                options.setFsm(machine);
+                options.setFsm(stateMachine);
                 if (!starting.init(options)) {
                     throw new ServiceException(Reason.UNAVAILABLE, "cannot start the Raft member in " + root);
                 }
-                machine.started();
+                stateMachine.started();
                 GroupEpoch.begin(starting, context);
                 if (RaftNodeOptions.electionMillis(context) != RaftNodeOptions.ELECTION_MILLIS) {
                     // Not set before init, or a candidate would wait just as long before it retries.
                     starting.resetElectionTimeoutMs(RaftNodeOptions.electionMillis(context));
                 }
             }
-            return new RaftMember(context, entries, replica, machine, starting);
+            return new RaftMember(context, entries, replica, stateMachine, starting);
         } catch (RuntimeException e) {
             close(replica, node);
             throw e;
@@ -212,7 +214,7 @@ public final class RaftMember implements AutoCloseable {
     /** Why this member is not working; empty if it is. */
     public String problem() {
         if (hasFailed()) {
-            return entries.failure().isEmpty() ? machine.failure() : entries.failure();
+            return entries.failure().isEmpty() ? stateMachine.failure() : entries.failure();
         }
         long millis = stalledMillis();
         return millis < STALL_TIMEOUT_MILLIS ? "" : "its disk has stalled a write for " + millis / 1_000 + " s";
@@ -229,7 +231,7 @@ public final class RaftMember implements AutoCloseable {
     }
 
     private long stalledMillis() {
-        return Math.max(entries.appendingMillis(), machine.applyingMillis());
+        return Math.max(entries.appendingMillis(), stateMachine.applyingMillis());
     }
 
     public boolean isLeader() {
@@ -308,7 +310,7 @@ public final class RaftMember implements AutoCloseable {
         boolean wait = (catchingUp || joining.get() > 0) && !shortOfSpace;
         long bytes = entries.appended();
         long index = entries.getLastLogIndex();
-        boolean frees = shortOfSpace || machine.hasReceivedSnapshot();
+        boolean frees = shortOfSpace || stateMachine.hasReceivedSnapshot();
         boolean now = (frees && !wait)
                 ? snapshotTicks++ % SECONDS_BETWEEN_SNAPSHOTS == 0
                 : !wait && (bytes - bytesBefore > MAX_LOG_BYTES || index - entriesBefore > MAX_LOG_ENTRIES);
@@ -344,7 +346,7 @@ public final class RaftMember implements AutoCloseable {
 
     /** Creates copies of the applied data. */
     public ReplicaFiles files() {
-        return machine.files();
+        return stateMachine.files();
     }
 
     /**
@@ -441,10 +443,10 @@ public final class RaftMember implements AutoCloseable {
         if (!left.remove(peer)) {
             return change(done -> node.removeLearners(List.of(peer), done));
         }
-        CompletableFuture<?> answered = left.size() == 2
+        CompletableFuture<?> response = left.size() == 2
                 ? CompletableFuture.allOf(ping(left.get(0)), ping(left.get(1)))
                 : CompletableFuture.completedFuture(null);
-        return answered.thenCompose(both -> change(done -> node.removePeer(peer, done)));
+        return response.thenCompose(both -> change(done -> node.removePeer(peer, done)));
     }
 
     private CompletableFuture<@Nullable Void> ping(PeerId voter) {

@@ -95,7 +95,7 @@ public final class RaftNodeOptions extends NodeOptions {
         RaftNodeOptions options =
                 new RaftNodeOptions(network, members, electionMillis(context) * 9 / 10, context.snapshotBytes());
         options.setRaftOptions(raft);
-        options.setSnapshotThrottle(context.node().pace());
+        options.setSnapshotThrottle(context.node().throttle());
         options.setElectionTimeoutMs(ELECTION_MILLIS);
         options.setRpcProcessorThreadPoolSize(CALLBACK_THREADS);
         options.setRpcConnectTimeoutMs(CONNECT_TIMEOUT_MILLIS);
@@ -119,7 +119,7 @@ public final class RaftNodeOptions extends NodeOptions {
             public SnapshotStorage createSnapshotStorage(NodeOptions unused) {
                 return new ReplicaSnapshots(
                         Path.of(snapshots(root)),
-                        context.node().pace(),
+                        context.node().throttle(),
                         raft,
                         context.node().workers(),
                         context::damaged);

@@ -111,21 +111,21 @@ public final class RaftRpc implements RaftRpcFactory {
         @Override
         public Object invokeSync(Endpoint to, Object request, @Nullable InvokeContext context, long millis)
                 throws InterruptedException, RemotingException {
-            CompletableFuture<Message> answered = new CompletableFuture<>();
+            CompletableFuture<Message> future = new CompletableFuture<>();
             try {
                 Object unused = network()
                         .link(to)
                         .ready()
                         .handle((up, broken) -> to) // A peer may be able to relay the call.
                         .get(millis, TimeUnit.MILLISECONDS);
-                network().call(to, (Message) request, millis, (answer, failure) -> {
-                    if (answer != null) {
-                        answered.complete(answer);
+                network().call(to, (Message) request, millis, (response, failure) -> {
+                    if (response != null) {
+                        future.complete(response);
                     } else {
-                        answered.completeExceptionally(new RemotingException(failure));
+                        future.completeExceptionally(new RemotingException(failure));
                     }
                 });
-                return answered.get();
+                return future.get();
             } catch (TimeoutException e) {
                 throw new InvokeTimeoutException("no connection to " + to + " in " + millis + " ms", e);
             } catch (ExecutionException e) {
@@ -151,19 +151,19 @@ public final class RaftRpc implements RaftRpcFactory {
                 return;
             }
             Executor executor = callback.executor();
-            network().call(to, (Message) request, millis, (answer, failure) -> {
-                if (answer instanceof GetFileResponse piece) {
+            network().call(to, (Message) request, millis, (response, failure) -> {
+                if (response instanceof GetFileResponse piece) {
                     options().received(piece.getData().size());
                 }
                 try {
                     if (executor != null) {
-                        executor.execute(() -> callback.complete(answer, failure));
+                        executor.execute(() -> callback.complete(response, failure));
                         return;
                     }
                 } catch (RejectedExecutionException e) {
                     // The node is shutting down.
                 }
-                callback.complete(answer, failure);
+                callback.complete(response, failure);
             });
         }
     }

@@ -81,14 +81,14 @@ final class ReadIndex {
      * Completes a round. Its result is too old for later callers, whose request is sent only after this round's callers
      * have read, to preserve order. A request that could not be sent also times out, so this may be called twice.
      */
-    private void end(Round round, Consumer<CompletableFuture<Status>> answer) {
+    private void end(Round round, Consumer<CompletableFuture<Status>> completion) {
         synchronized (this) {
             if (round.ended) {
                 return;
             }
             round.ended = true;
         }
-        round.waiting.forEach(answer);
+        round.waiting.forEach(completion);
         Round following;
         synchronized (this) {
             following = Objects.requireNonNull(next);

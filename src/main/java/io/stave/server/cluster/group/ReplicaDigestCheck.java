@@ -130,9 +130,9 @@ public final class ReplicaDigestCheck {
     }
 
     private void compute(long index, Snapshot data) {
-        Throttle pace = new Throttle(index, data);
+        Throttle throttle = new Throttle(index, data);
         try (data) {
-            last = new Result(index, ReplicaDigest.of(data, pace::read));
+            last = new Result(index, ReplicaDigest.of(data, throttle::read));
         } catch (CancellationException e) {
             // Superseded by a newer check.
         } catch (CorruptionException e) {
@@ -142,7 +142,7 @@ public final class ReplicaDigestCheck {
             last = new Result(index, "");
             LOG.log(Level.INFO, "cannot compare this node's data with that of its peers: " + e.getMessage());
         }
-        work = pace.work;
+        work = throttle.work;
     }
 
     /** Throttles the digest to leave most of the time to clients. */

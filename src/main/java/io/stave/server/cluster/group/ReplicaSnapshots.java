@@ -49,7 +49,7 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
     static final int SUSPECT_OPENINGS = 8;
 
     private final Path directory;
-    private final SnapshotThrottle pace;
+    private final SnapshotThrottle throttle;
     private final Executor workers;
     private final Consumer<String> damaged;
 
@@ -62,20 +62,24 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
     /**
      * Creates the storage.
      *
-     * @param pace throttles transfers
+     * @param throttle throttles transfers
      * @param damaged notified when a file of this node's snapshot no longer matches its digest
      */
     ReplicaSnapshots(
-            Path directory, SnapshotThrottle pace, RaftOptions options, Executor workers, Consumer<String> damaged) {
+            Path directory,
+            SnapshotThrottle throttle,
+            RaftOptions options,
+            Executor workers,
+            Consumer<String> damaged) {
         super(directory.toString(), null, options);
         this.directory = directory;
-        this.pace = pace;
+        this.throttle = throttle;
         this.workers = workers;
         this.damaged = damaged;
     }
 
-    SnapshotThrottle pace() {
-        return pace;
+    SnapshotThrottle throttle() {
+        return throttle;
     }
 
     @Override

@@ -106,7 +106,7 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
 
     @Override
     public void onApply(Iterator entries) {
-        List<Runnable> answers = new ArrayList<>();
+        List<Runnable> completions = new ArrayList<>();
         int uncommitted = 0;
         applying.begin();
         try {
@@ -115,14 +115,14 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
                 // After a restart, JRaft replays everything since the last snapshot.
                 if (index > replica.applied()) {
                     uncommitted++;
-                    Attempt<Outcome> answer = replica.apply(index, entries.getData());
+                    Attempt<Outcome> result = replica.apply(index, entries.getData());
                     context.clock().applied(replica.reached());
                     if (entries.done() instanceof Proposal proposal) {
-                        answers.add(() -> proposal.applied(answer));
+                        completions.add(() -> proposal.applied(result));
                     }
                     boolean compared = ReplicaDigestCheck.isRequest(entries.getData());
                     if (compared || replica.isFull()) {
-                        commit(answers);
+                        commit(completions);
                         uncommitted = 0;
                     }
                     if (compared) {
@@ -131,7 +131,7 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
                 }
                 entries.next();
             }
-            commit(answers);
+            commit(completions);
         } catch (Throwable e) {
             failure = "cannot apply the Raft log: " + e.getMessage();
             if (!(e instanceof StaveException) && !(e instanceof ServiceException)) {
@@ -143,14 +143,14 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
         }
     }
 
-    private void commit(List<Runnable> answers) {
+    private void commit(List<Runnable> completions) {
         Slots before = replica.slots();
         replica.commit();
         if (!replica.slots().equals(before)) {
-            context.divided().run();
+            context.onSplit().run();
         }
-        answers.forEach(Runnable::run);
-        answers.clear();
+        completions.forEach(Runnable::run);
+        completions.clear();
         applying.begin();
     }
 
@@ -270,7 +270,7 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
             LOG.log(Level.INFO, "installing a snapshot up to log index " + index);
             replica.replace(exchange);
             replica.skipTo(index);
-            context.divided().run();
+            context.onSplit().run();
         }
     }
 

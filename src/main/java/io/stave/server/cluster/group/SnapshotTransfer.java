@@ -145,7 +145,7 @@ final class SnapshotTransfer extends SnapshotCopier {
     }
 
     private synchronized FileTransfer begin(Path directory) {
-        FileTransfer transfer = new FileTransfer(directory, this::requestFile, snapshots.pace());
+        FileTransfer transfer = new FileTransfer(directory, this::requestFile, snapshots.throttle());
         if (cancelled) {
             transfer.cancel();
         }
@@ -153,8 +153,8 @@ final class SnapshotTransfer extends SnapshotCopier {
         return transfer;
     }
 
-    private void requestFile(GetFileRequest.Builder request, RpcResponseClosure<GetFileResponse> answer) {
-        var unused = nodes.getFile(from, request.setReaderId(number).build(), RESPONSE_TIMEOUT_MILLIS, answer);
+    private void requestFile(GetFileRequest.Builder request, RpcResponseClosure<GetFileResponse> callback) {
+        var unused = nodes.getFile(from, request.setReaderId(number).build(), RESPONSE_TIMEOUT_MILLIS, callback);
     }
 
     /** Receives the snapshot's file list. */

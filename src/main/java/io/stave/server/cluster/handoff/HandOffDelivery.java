@@ -374,8 +374,10 @@ public final class HandOffDelivery implements AutoCloseable {
      * @param isDone whether it is resolved, so that the originating node must stop listing it
      */
     private CompletableFuture<?> notifyOriginator(Item item, boolean isDone, Set<String> takers) {
-        boolean answers = settledBy(item.node()) >= item.write().taken();
-        return (answers && isDone ? dropAtOriginator(item) : CompletableFuture.completedFuture(answers))
+        boolean originatorSettled = settledBy(item.node()) >= item.write().taken();
+        return (originatorSettled && isDone
+                        ? dropAtOriginator(item)
+                        : CompletableFuture.completedFuture(originatorSettled))
                 .thenAcceptAsync(
                         hears -> {
                             if (hears) {
@@ -396,7 +398,7 @@ public final class HandOffDelivery implements AutoCloseable {
         return taker == null
                 ? CompletableFuture.completedFuture(true)
                 : others.ask(taker.getEndpoint(), HandOffProtocol.DECIDE, forget)
-                        .handle((answer, failure) -> failure == null);
+                        .handle((response, failure) -> failure == null);
     }
 
     /** Waits until the local replicas have applied the items, to preserve read-your-writes on this node. */

@@ -112,8 +112,8 @@ public final class HandOffService implements AutoCloseable {
         }
         return executeInLog(transaction, Consistency.ONE).exceptionallyCompose(failure -> {
             Reason reason = RemoteShard.toServiceException(failure).reason();
-            boolean isUnanswered = reason == Reason.UNAVAILABLE || reason == Reason.OUTCOME_UNKNOWN;
-            if (!isUnanswered || !contact(write.key()).isLost()) {
+            boolean gotNoResponse = reason == Reason.UNAVAILABLE || reason == Reason.OUTCOME_UNKNOWN;
+            if (!gotNoResponse || !contact(write.key()).isLost()) {
                 return CompletableFuture.failedFuture(failure);
             }
             // If the hand-off fails too, keep the original error: the log may have the write.
@@ -180,7 +180,7 @@ public final class HandOffService implements AutoCloseable {
         HandOff handOff = here == null
                 ? new HandOff(write, taken, shards.logTime(number), shards.version(number))
                 : here.member().replica().handOff(write, taken);
-        return node.forms().has(FeatureVersions.KNOWN_VERSIONS) ? handOff : handOff.withoutVersion();
+        return node.featureVersions().has(FeatureVersions.KNOWN_VERSIONS) ? handOff : handOff.withoutVersion();
     }
 
     private Item storeLocally(Command write) {
@@ -198,12 +198,12 @@ public final class HandOffService implements AutoCloseable {
 
     /** Copies a hand-off to one peer. Completes with the number of nodes that have it. */
     private CompletableFuture<Integer> copy(Item item) {
-        List<Endpoint> answering = others.responding();
-        if (answering.isEmpty()) {
+        List<Endpoint> responsive = others.responding();
+        if (responsive.isEmpty()) {
             return CompletableFuture.completedFuture(1);
         }
-        CompletableFuture<Integer> copies = others.ask(answering.get(0), HandOffProtocol.KEEP, new Copy(item))
-                .handle((answer, failure) -> failure == null && answer.kept() ? 2 : 1);
+        CompletableFuture<Integer> copies = others.ask(responsive.get(0), HandOffProtocol.KEEP, new Copy(item))
+                .handle((response, failure) -> failure == null && response.kept() ? 2 : 1);
         node.machine().completeOnTimeout(copies, COPY_TIMEOUT_MILLIS, 1);
         return copies;
     }

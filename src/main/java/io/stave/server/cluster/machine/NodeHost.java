@@ -27,8 +27,8 @@ public interface NodeHost {
     }
 
     /** Completes a future with a fallback value if it times out. */
-    default <T extends @Nullable Object> void completeOnTimeout(CompletableFuture<T> answer, long millis, T otherwise) {
-        var unused = answer.completeOnTimeout(otherwise, millis, TimeUnit.MILLISECONDS);
+    default <T extends @Nullable Object> void completeOnTimeout(CompletableFuture<T> future, long millis, T otherwise) {
+        var unused = future.completeOnTimeout(otherwise, millis, TimeUnit.MILLISECONDS);
     }
 
     /** The disk space available to this process. */

@@ -60,15 +60,17 @@ final class ClusterStatus {
                         .orElse(0));
     }
 
-    private MemberState describe(PeerId member, NodeReport report, boolean answers, long behind, long behindMillis) {
+    private MemberState describe(
+            PeerId member, NodeReport report, boolean isResponding, long behind, long behindMillis) {
         Verdict verdict = context.comparison().verdict(member);
         MemberState reported = report.state();
-        String refusal =
-                report.name().isEmpty() ? "" : context.node().forms().refusal(reported.release(), report.forms());
+        String refusal = report.name().isEmpty()
+                ? ""
+                : context.node().featureVersions().refusal(reported.release(), report.maxFeatureVersion());
         return new MemberState(
                 member.getEndpoint().toString(),
-                answers,
-                answers && reported.leads(),
+                isResponding,
+                isResponding && reported.leads(),
                 reported.term(),
                 reported.applied(),
                 behind,
@@ -84,12 +86,12 @@ final class ClusterStatus {
                 reported.redis(),
                 reported.release(),
                 reported.replicas(),
-                answers ? reported.ledReplicas() : 0,
+                isResponding ? reported.ledReplicas() : 0,
                 reported.handOffs(),
                 reported.refusedHandOffs(),
                 reported.region(),
                 votes.test(member),
-                answers ? reported.warning() : "",
+                isResponding ? reported.warning() : "",
                 refusal.isEmpty() ? reported.participation() : Participation.REFUSED);
     }
 }

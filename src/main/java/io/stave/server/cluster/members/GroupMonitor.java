@@ -37,7 +37,7 @@ final class GroupMonitor {
      * @param ahead how many entries it is ahead of this node; negative if it is behind
      */
     record PeerStatus(
-            boolean answers,
+            boolean responds,
             boolean isLost,
             boolean isWell,
             boolean leads,
@@ -107,7 +107,7 @@ final class GroupMonitor {
         long lacking =
                 others.values().stream().filter(PeerStatus::isShortOfSpace).count() + (space.isLow() ? 1 : 0);
         long missing = others.values().stream()
-                .filter(other -> !other.isShortOfSpace() && !other.answers())
+                .filter(other -> !other.isShortOfSpace() && !other.responds())
                 .count();
         int majority = (others.size() + 1) / 2 + 1;
         space.majorityIsLow(lacking > 0 && others.size() + 1 - lacking - missing < majority);

@@ -108,18 +108,18 @@ public final class LocalMembership {
         if (now.state() == State.JOINING && member.get().isLeader() && known().equals(List.of(now.self()))) {
             updateFile(file -> file.with(known(), State.MEMBER)); // No other node is left to confirm it.
         } else if (now.state() == State.JOINING) {
-            askPeer(MembershipProtocol.ADD, answer -> {
-                if (answer.removed()) {
+            askPeer(MembershipProtocol.ADD, reply -> {
+                if (reply.removed()) {
                     leave();
-                } else if (answer.member()) {
+                } else if (reply.member()) {
                     LOG.log(Level.INFO, "this node is a member of the cluster now");
                     updateFile(file -> file.with(known(), State.MEMBER));
                 }
             });
         } else if (isolatedSeconds >= ISOLATED_CHECK_SECONDS) {
             isolatedSeconds = 0;
-            askPeer(MembershipProtocol.IS_MEMBER, answer -> {
-                if (!answer.member()) {
+            askPeer(MembershipProtocol.IS_MEMBER, reply -> {
+                if (!reply.member()) {
                     leave();
                 }
             });
@@ -163,9 +163,9 @@ public final class LocalMembership {
         Candidate self = new Candidate(file.self().toString(), file.replaced(), region, FeatureVersions.LATEST);
         var unused = control.ask(next.getEndpoint(), call, self)
                 .whenCompleteAsync(
-                        (answer, failure) -> {
-                            if (answer != null) {
-                                then.accept(answer);
+                        (reply, failure) -> {
+                            if (reply != null) {
+                                then.accept(reply);
                             } else {
                                 logOnce(String.valueOf(failure.getMessage()));
                             }

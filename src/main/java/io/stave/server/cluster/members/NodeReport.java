@@ -25,7 +25,7 @@ import java.util.List;
  * @param replicas its replicas of shards
  * @param quiet whether it holds no hand-offs (writes queued for an unreachable leader) and is not about to accept any
  * @param settled the log time up to which none of its hand-offs is still pending
- * @param forms the highest feature version that it supports, see {@link FeatureVersions}
+ * @param maxFeatureVersion the highest feature version that it supports, see {@link FeatureVersions}
  */
 public record NodeReport(
         Introduction node,
@@ -40,14 +40,14 @@ public record NodeReport(
         List<ShardState> replicas,
         boolean quiet,
         long settled,
-        int forms)
+        int maxFeatureVersion)
         implements ControlMessage {
 
     @Override
     public Struct encode() {
         return Fields.concat(
                 MemberStateCodec.encode(state),
-                FeatureVersions.encode(forms),
+                FeatureVersions.encode(maxFeatureVersion),
                 Fields.of(
                         "time", time,
                         "logTime", logTime,

@@ -116,7 +116,7 @@ public final class PeerMonitor implements AutoCloseable {
     }
 
     private String refusal(NodeReport reported) {
-        return context.node().forms().refusal(reported.state().release(), reported.forms());
+        return context.node().featureVersions().refusal(reported.state().release(), reported.maxFeatureVersion());
     }
 
     /** A refused node must not learn who the leader is, or it would forward requests. */
@@ -124,7 +124,7 @@ public final class PeerMonitor implements AutoCloseable {
         PeerId peer = PeerId.parsePeer(name);
         String refusal = peer == null ? "" : network.refusals().reason(peer.getEndpoint());
         // A node that has since been upgraded says so in its request, because it may poll before it listens.
-        if (!refusal.isEmpty() && context.node().forms().has(featureVersion + 1)) {
+        if (!refusal.isEmpty() && context.node().featureVersions().has(featureVersion + 1)) {
             throw new ServiceException(Reason.UNAVAILABLE, name + " " + refusal);
         }
     }

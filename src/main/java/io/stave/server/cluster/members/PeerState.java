@@ -67,9 +67,9 @@ final class PeerState {
         return last == null ? "" : last.state().region();
     }
 
-    int forms() {
+    int maxFeatureVersion() {
         NodeReport last = report;
-        return last == null ? 0 : last.forms();
+        return last == null ? 0 : last.maxFeatureVersion();
     }
 
     boolean isHealthy() {

@@ -79,7 +79,7 @@ public final class Rejoin {
         NodeIdentity identity = authority.issue(node.self().getIp(), node.epoch());
         try (PeerNetwork network = new PeerNetwork(null, identity.forClient())) {
             ControlPlane control = new ControlPlane(network);
-            List<CompletableFuture<String>> answers = others.stream()
+            List<CompletableFuture<String>> responses = others.stream()
                     .map(other -> {
                         StateRequest request = new StateRequest(
                                 Introduction.of(node), memory.messageFor(other.toString()), FeatureVersions.LATEST);
@@ -89,7 +89,7 @@ public final class Rejoin {
                                 .completeOnTimeout("", TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
                     })
                     .toList();
-            return answers.stream()
+            return responses.stream()
                     .map(CompletableFuture::join)
                     .filter(forgotten -> !forgotten.isEmpty())
                     .findFirst()

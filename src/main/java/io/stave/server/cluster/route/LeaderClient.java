@@ -159,11 +159,13 @@ public final class LeaderClient {
 
     /** Rewrites a transaction for the feature version that every node supports. */
     private ServiceTransaction compatible(ServiceTransaction transaction) {
-        if (node.forms().has(FeatureVersions.HASHES)) {
+        if (node.featureVersions().has(FeatureVersions.HASHES)) {
             return transaction;
         }
         ServiceTransaction known = transaction.forStringOnlyNodes();
-        return node.forms().has(FeatureVersions.LIFETIMES) ? known : known.at(new ExpiryTimeBase(clock.millis(), 0));
+        return node.featureVersions().has(FeatureVersions.LIFETIMES)
+                ? known
+                : known.at(new ExpiryTimeBase(clock.millis(), 0));
     }
 
     /** {@return the error for an encoded transaction that is too long to send to a peer; null if it fits} */

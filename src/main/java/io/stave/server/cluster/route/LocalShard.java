@@ -395,7 +395,7 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
     public void deleteForeign(Runnable pause) {
         Replica replica = replica();
         Slots own = replica.slots();
-        boolean areMade = replica.offspring().isEmpty();
+        boolean areMade = replica.children().isEmpty();
         replica.deleteForeign(pause);
         if (areMade && !own.equals(cleaned)) {
             long unused = measure();

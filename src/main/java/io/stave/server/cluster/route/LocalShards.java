@@ -239,7 +239,7 @@ public final class LocalShards implements AutoCloseable {
         LocalShard from = parent == GroupContext.HOME ? home : open.get(parent);
         if (from != null) {
             try {
-                from.member().replica().offspring().forEach(child -> createChild(from, child));
+                from.member().replica().children().forEach(child -> createChild(from, child));
             } catch (ServiceException | OutOfMemoryError e) {
                 retryLater(from); // Its store is being reopened, or memory is short.
             }
@@ -303,9 +303,9 @@ public final class LocalShards implements AutoCloseable {
     }
 
     /** Called once per second. */
-    void tick(boolean isDivided) {
+    void tick(boolean isSplit) {
         open.values().forEach(LocalShard::tick);
-        if (isDivided && ticks++ % SECONDS_BETWEEN_CLEANINGS == 0 && !cleaning) {
+        if (isSplit && ticks++ % SECONDS_BETWEEN_CLEANINGS == 0 && !cleaning) {
             cleaning = true;
             Thread cleaner = PeerNetwork.threads("stave-clean").newThread(this::clean);
             cleaner.start();

@@ -94,11 +94,11 @@ public final class Messenger {
     }
 
     /** Sets the function that replies to the queries of peers. */
-    public void answerSurveys(UnaryOperator<byte[]> next) {
+    public void setSurveyResponder(UnaryOperator<byte[]> next) {
         responder = next;
     }
 
-    ByteString answerSurvey(ByteString query) {
+    ByteString respondToSurvey(ByteString query) {
         return ByteString.copyFrom(responder.apply(query.toByteArray()));
     }
 
@@ -134,7 +134,7 @@ public final class Messenger {
             List<PubSubMessage> next = next();
             if (!next.isEmpty()) {
                 var unused = client.send(node, ShardClient.MESSAGES, encode(next), TIMEOUT_MILLIS)
-                        .whenComplete((answer, failure) -> sendNext());
+                        .whenComplete((response, failure) -> sendNext());
             }
         }
 

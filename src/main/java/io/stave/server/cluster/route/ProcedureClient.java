@@ -83,9 +83,9 @@ final class ProcedureClient {
     /** Resends calls under their id. Errors that are expected during a leader change are retried. */
     private static CompletableFuture<Attempt<List<byte[]>>> repeat(
             ShardHandle shard, List<Call> calls, Deadline deadline) {
-        return shard.call(calls, deadline).handle((answers, failure) -> {
+        return shard.call(calls, deadline).handle((responses, failure) -> {
             if (failure == null) {
-                return Attempt.done(answers);
+                return Attempt.done(responses);
             }
             ServiceException error = RemoteShard.toServiceException(failure);
             return TRANSIENT.contains(error.reason()) ? Attempt.retry() : Attempt.failed(error);
@@ -120,7 +120,7 @@ final class ProcedureClient {
                         mayBeRepeated)
                 .handle((reply, failure) -> {
                     if (failure == null) {
-                        return RemoteShard.decode(leader.getEndpoint(), reply, ProcedureClient::decodeAnswers);
+                        return RemoteShard.decode(leader.getEndpoint(), reply, ProcedureClient::decodeResponses);
                     }
                     return mayBeRepeated
                             ? Attempt.retry()
@@ -139,8 +139,8 @@ final class ProcedureClient {
         }
         // A zero deadline: fail at once if this node is not the leader.
         return shard.call(calls, Deadline.in(0, shard.machine()))
-                .handle((answers, failure) -> failure == null
-                        ? ShardService.okReply(encodeAnswers(answers))
+                .handle((responses, failure) -> failure == null
+                        ? ShardService.okReply(encodeResponses(responses))
                         : ShardService.errorReply(ShardService.encodeError(failure)));
     }
 
@@ -193,21 +193,21 @@ final class ProcedureClient {
         return calls;
     }
 
-    private static byte[] encodeAnswers(List<byte[]> answers) {
+    private static byte[] encodeResponses(List<byte[]> responses) {
         return bytes(out -> {
-            out.writeInt(answers.size());
-            for (byte[] answer : answers) {
-                out.writeInt(answer.length);
-                out.write(answer);
+            out.writeInt(responses.size());
+            for (byte[] response : responses) {
+                out.writeInt(response.length);
+                out.write(response);
             }
         });
     }
 
-    private static List<byte[]> decodeAnswers(DataInputStream in) throws IOException {
-        List<byte[]> answers = new ArrayList<>();
+    private static List<byte[]> decodeResponses(DataInputStream in) throws IOException {
+        List<byte[]> responses = new ArrayList<>();
         for (int left = in.readInt(); left > 0; left--) {
-            answers.add(in.readNBytes(in.readInt()));
+            responses.add(in.readNBytes(in.readInt()));
         }
-        return answers;
+        return responses;
     }
 }

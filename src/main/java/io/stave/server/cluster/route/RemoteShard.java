@@ -237,7 +237,7 @@ public final class RemoteShard implements ShardHandle {
                 return Attempt.done(decoder.decode(in));
             }
             Outcome refused = OutcomeCodec.decode(in).get();
-            throw new IOException("error reply without an error: " + refused);
+            throw new IOException("malformed reply: marked as an error, but contains the result " + refused);
         } catch (ServiceException e) {
             return e.reason() == Reason.UNAVAILABLE ? Attempt.retry() : Attempt.failed(e);
         } catch (IOException e) {

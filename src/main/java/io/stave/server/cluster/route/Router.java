@@ -182,13 +182,13 @@ public final class Router {
     private <T> CompletableFuture<List<T>> queryAllShards(
             Function<Slots, ShardQuery<T>> query, Consistency consistency) {
         return retryIfMoved(deadline -> {
-            List<CompletableFuture<T>> answers = new ArrayList<>();
+            List<CompletableFuture<T>> responses = new ArrayList<>();
             for (Part part : shards.map().shards()) {
-                answers.add(shards.shard(part.number()).ask(query.apply(part.slots()), consistency, deadline));
+                responses.add(shards.shard(part.number()).ask(query.apply(part.slots()), consistency, deadline));
             }
-            return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
-                    .thenApply(
-                            all -> answers.stream().map(CompletableFuture::join).toList());
+            return CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new))
+                    .thenApply(all ->
+                            responses.stream().map(CompletableFuture::join).toList());
         });
     }
 

@@ -105,8 +105,8 @@ public final class ShardClient {
             whole = ByteString.copyFrom(header).concat(request);
         }
         CompletableFuture<ByteString> reply = new CompletableFuture<>();
-        PeerLink.Callback callback = (answer, failure) -> {
-            if (answer instanceof BytesValue bytes) {
+        PeerLink.Callback callback = (peerResponse, failure) -> {
+            if (peerResponse instanceof BytesValue bytes) {
                 reply.complete(bytes.getValue());
             } else if (failure instanceof NotExecutedException) {
                 reply.complete(ByteString.EMPTY);

@@ -79,7 +79,7 @@ public final class ShardFeed implements Watchers.Source {
 
     /** See {@link io.stave.server.service.KeyValueService#changes}. */
     public CompletableFuture<ChangedKeys> ask(ChangedKeys.Query query) {
-        if (!node.forms().has(FeatureVersions.CHANGES)) {
+        if (!node.featureVersions().has(FeatureVersions.CHANGES)) {
             return CompletableFuture.failedFuture(new ServiceException(
                     Reason.UNAVAILABLE,
                     "the change feed is available once all nodes run this release and have been up together"));
@@ -209,9 +209,9 @@ public final class ShardFeed implements Watchers.Source {
         return Retry.until(
                 deadline,
                 () -> {
-                    Map<Part, CompletableFuture<T>> answers = new LinkedHashMap<>();
-                    shards.refresh().shards().forEach(part -> answers.put(part, call.apply(part)));
-                    return CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new))
+                    Map<Part, CompletableFuture<T>> responses = new LinkedHashMap<>();
+                    shards.refresh().shards().forEach(part -> responses.put(part, call.apply(part)));
+                    return CompletableFuture.allOf(responses.values().toArray(CompletableFuture<?>[]::new))
                             .handle((done, failure) -> {
                                 if (failure != null
                                         && RemoteShard.toServiceException(failure)
@@ -220,7 +220,7 @@ public final class ShardFeed implements Watchers.Source {
                                     return Attempt.retry();
                                 }
                                 Map<Part, T> found = new LinkedHashMap<>();
-                                answers.forEach((part, answer) -> found.put(part, answer.join()));
+                                responses.forEach((part, response) -> found.put(part, response.join()));
                                 return Attempt.done(found);
                             });
                 },

@@ -55,7 +55,7 @@ public sealed interface ShardQuery<T> {
     void write(DataOutputStream out) throws IOException;
 
     /** Encodes a result. */
-    void writeResult(T answer, DataOutputStream out) throws IOException;
+    void writeResult(T result, DataOutputStream out) throws IOException;
 
     /** The inverse of {@link #writeResult}. */
     T readResult(DataInputStream in) throws IOException;
@@ -321,8 +321,8 @@ public sealed interface ShardQuery<T> {
     }
 
     /** {@return the wire encoding of a result} */
-    default byte[] encode(T answer) {
-        return bytes(out -> writeResult(answer, out));
+    default byte[] encode(T result) {
+        return bytes(out -> writeResult(result, out));
     }
 
     /**

@@ -71,7 +71,7 @@ public final class ShardService implements RpcProcessor<BytesValue> {
             return CompletableFuture.completedFuture(messenger.receive(wanted));
         }
         if (what == ShardClient.SURVEY && messenger != null) {
-            return CompletableFuture.completedFuture(messenger.answerSurvey(wanted));
+            return CompletableFuture.completedFuture(messenger.respondToSurvey(wanted));
         }
         LocalShard shard = others.apply(header.getInt(1));
         if (shard == null || !shard.isMember()) {
@@ -80,7 +80,7 @@ public final class ShardService implements RpcProcessor<BytesValue> {
         return switch (what) {
             case ShardClient.WRITE -> shard.service().reply(wanted);
             case ShardClient.CALL -> ProcedureClient.handle(shard, wanted);
-            case ShardClient.READ -> answer(shard, wanted);
+            case ShardClient.READ -> serve(shard, wanted);
             case ShardClient.QUERY -> handleQuery(shard, wanted);
             case ShardClient.CONFIRM -> confirm(shard);
             default -> CompletableFuture.completedFuture(ByteString.EMPTY);
@@ -95,7 +95,7 @@ public final class ShardService implements RpcProcessor<BytesValue> {
     }
 
     /** Serves a peer's {@link RemoteShard#execute}. */
-    private static CompletableFuture<ByteString> answer(ShardHandle shard, ByteString request) {
+    private static CompletableFuture<ByteString> serve(ShardHandle shard, ByteString request) {
         return reply(request, wanted -> shard.execute(
                         TransactionCodec.read(wanted), LEVELS[request.byteAt(0)], deadline(shard))
                 .thenApply(outcome -> OutcomeCodec.encode(Attempt.done(outcome))));
@@ -105,14 +105,14 @@ public final class ShardService implements RpcProcessor<BytesValue> {
     private static CompletableFuture<ByteString> handleQuery(ShardHandle shard, ByteString request) {
         return reply(request, wanted -> {
             try {
-                return answer(shard, ShardQuery.decode(wanted), LEVELS[request.byteAt(0)]);
+                return serve(shard, ShardQuery.decode(wanted), LEVELS[request.byteAt(0)]);
             } catch (IOException e) {
                 return CompletableFuture.failedFuture(e);
             }
         });
     }
 
-    private static <T> CompletableFuture<byte[]> answer(
+    private static <T> CompletableFuture<byte[]> serve(
             ShardHandle shard, ShardQuery<T> query, Consistency consistency) {
         return shard.ask(query, consistency, deadline(shard)).thenApply(query::encode);
     }
@@ -122,10 +122,10 @@ public final class ShardService implements RpcProcessor<BytesValue> {
     }
 
     private static CompletableFuture<ByteString> reply(
-            ByteString request, Function<byte[], CompletableFuture<byte[]>> answer) {
+            ByteString request, Function<byte[], CompletableFuture<byte[]>> response) {
         CompletableFuture<byte[]> found;
         try {
-            found = answer.apply(request.substring(1).toByteArray());
+            found = response.apply(request.substring(1).toByteArray());
         } catch (RuntimeException e) {
             found = CompletableFuture.failedFuture(e);
         }
@@ -137,8 +137,8 @@ public final class ShardService implements RpcProcessor<BytesValue> {
         return OutcomeCodec.encode(Attempt.failed(RemoteShard.toServiceException(failure)));
     }
 
-    static ByteString okReply(byte[] answer) {
-        return reply(OK, answer);
+    static ByteString okReply(byte[] response) {
+        return reply(OK, response);
     }
 
     static ByteString errorReply(byte[] refusal) {

@@ -53,35 +53,35 @@ public final class ControlPlane implements ControlClient, ControlServer, RpcProc
     public CompletableFuture<Struct> ask(Endpoint node, String name, Struct fields) {
         Struct request =
                 fields.toBuilder().putFields(REQUEST, Fields.value(name)).build();
-        CompletableFuture<Struct> answer = new CompletableFuture<>();
+        CompletableFuture<Struct> response = new CompletableFuture<>();
         var unused = network.link(node)
                 .ready()
                 .handle((up, broken) -> Optional.ofNullable(broken))
                 .orTimeout(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .whenComplete((broken, late) -> {
                     if (late != null) {
-                        answer.completeExceptionally(unreachable(node, late));
+                        response.completeExceptionally(unreachable(node, late));
                         return;
                     }
                     // A peer may be able to relay it. If none can, the direct connection's error is the more useful
                     // one.
                     network.call(node, request, TIMEOUT_MILLIS, (reply, failure) -> {
                         boolean isUndone = failure instanceof NotExecutedException;
-                        complete(answer, node, reply, isUndone ? broken.orElse(failure) : failure);
+                        complete(response, node, reply, isUndone ? broken.orElse(failure) : failure);
                     });
                 });
-        return answer;
+        return response;
     }
 
     private static void complete(
-            CompletableFuture<Struct> answer, Endpoint node, @Nullable Message reply, @Nullable Throwable failure) {
+            CompletableFuture<Struct> response, Endpoint node, @Nullable Message reply, @Nullable Throwable failure) {
         if (!(reply instanceof Struct known)) {
-            answer.completeExceptionally(
+            response.completeExceptionally(
                     unreachable(node, failure == null ? new IllegalStateException("no response") : failure));
         } else if (known.containsFields(ERROR)) {
-            answer.completeExceptionally(new ServiceException(Reason.UNAVAILABLE, Fields.text(known, ERROR)));
+            response.completeExceptionally(new ServiceException(Reason.UNAVAILABLE, Fields.text(known, ERROR)));
         } else {
-            answer.complete(known);
+            response.complete(known);
         }
     }
 
@@ -96,17 +96,17 @@ public final class ControlPlane implements ControlClient, ControlServer, RpcProc
 
     @Override
     public void handleRequest(RpcContext context, Struct request) {
-        CompletableFuture<Struct> answer;
+        CompletableFuture<Struct> response;
         try {
             Function<Struct, CompletableFuture<Struct>> service = services.get(name(request));
-            answer = service == null
+            response = service == null
                     ? CompletableFuture.completedFuture(
                             error("this release does not support the request '" + name(request) + "'"))
                     : service.apply(request);
         } catch (RuntimeException e) {
-            answer = CompletableFuture.failedFuture(e);
+            response = CompletableFuture.failedFuture(e);
         }
-        var unused = answer.exceptionally(e -> {
+        var unused = response.exceptionally(e -> {
                     Throwable cause = ServiceException.cause(e);
                     return error(cause instanceof ServiceException ? String.valueOf(cause.getMessage()) : "" + cause);
                 })

@@ -44,7 +44,7 @@ public final class FileTransfer {
     /** A peer that responds like JRaft's {@code FileService}. */
     @FunctionalInterface
     public interface Source {
-        void request(GetFileRequest.Builder request, RpcResponseClosure<GetFileResponse> answer);
+        void request(GetFileRequest.Builder request, RpcResponseClosure<GetFileResponse> response);
     }
 
     /**
@@ -87,7 +87,7 @@ public final class FileTransfer {
 
     private final Path directory;
     private final Source source;
-    private final SnapshotThrottle pace;
+    private final SnapshotThrottle throttle;
     private final TransferWindow window = new TransferWindow(
             (int) (PeerNetwork.MAX_QUEUE_BYTES / 4 / TransferThrottle.CHUNK_BYTES), System.nanoTime());
 
@@ -97,12 +97,12 @@ public final class FileTransfer {
      * Creates a transfer for a single call of {@link #download}.
      *
      * @param directory must contain only downloaded files
-     * @param pace throttles the download
+     * @param throttle throttles the download
      */
-    public FileTransfer(Path directory, Source source, SnapshotThrottle pace) {
+    public FileTransfer(Path directory, Source source, SnapshotThrottle throttle) {
         this.directory = directory;
         this.source = source;
-        this.pace = pace;
+        this.throttle = throttle;
     }
 
     /** Stops the transfer soon. Downloaded data is kept. */
@@ -261,18 +261,18 @@ public final class FileTransfer {
             return piece;
         }
 
-        void append(GetFileResponse answer) throws IOException, SourceException {
+        void append(GetFileResponse response) throws IOException, SourceException {
             if (arrived >= end) {
                 return; // Requested before the end was known.
             }
             long before = arrived;
-            ByteBuffer data = answer.getData().asReadOnlyByteBuffer();
+            ByteBuffer data = response.getData().asReadOnlyByteBuffer();
             // JRaft sends up to 1,024 bytes even if fewer were requested.
             data.limit((int) Math.min(data.limit(), end - arrived));
             while (data.hasRemaining()) {
                 arrived += channel.write(data);
             }
-            if (answer.getEof() && end == Long.MAX_VALUE) {
+            if (response.getEof() && end == Long.MAX_VALUE) {
                 end = arrived;
             }
             if (arrived != Math.min(end, before + TransferThrottle.CHUNK_BYTES)) {
@@ -308,7 +308,7 @@ public final class FileTransfer {
 
         // Guarded by the transfer.
         private @Nullable Status status;
-        private long answeredAt;
+        private long respondedAt;
 
         ChunkRequest(PartialFile file, long offset, long count) {
             this.file = file;
@@ -320,7 +320,7 @@ public final class FileTransfer {
             if (cancelled) {
                 return;
             }
-            if (pace.throttledByThroughput(count) == 0) {
+            if (throttle.throttledByThroughput(count) == 0) {
                 RETRY_EXECUTOR.execute(this::send);
                 return;
             }
@@ -343,7 +343,7 @@ public final class FileTransfer {
             }
             synchronized (FileTransfer.this) {
                 status = result;
-                answeredAt = System.nanoTime();
+                respondedAt = System.nanoTime();
                 FileTransfer.this.notifyAll();
             }
         }
@@ -364,7 +364,7 @@ public final class FileTransfer {
                 }
             }
             if (!throttled && count == TransferThrottle.CHUNK_BYTES) {
-                window.onResponse(sentAt, answeredAt);
+                window.onResponse(sentAt, respondedAt);
             }
             return getResponse();
         }

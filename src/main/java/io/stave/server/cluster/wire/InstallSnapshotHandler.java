@@ -37,10 +37,10 @@ final class InstallSnapshotHandler extends InstallSnapshotRequestProcessor {
                     .setPrevLogTerm(snapshot.getLastIncludedTerm())
                     .setCommittedIndex(0)
                     .build();
-            if (service.handleAppendEntriesRequest(probe, done) instanceof AppendEntriesResponse answer
-                    && answer.getSuccess()) {
+            if (service.handleAppendEntriesRequest(probe, done) instanceof AppendEntriesResponse response
+                    && response.getSuccess()) {
                 return InstallSnapshotResponse.newBuilder()
-                        .setTerm(answer.getTerm())
+                        .setTerm(response.getTerm())
                         .setSuccess(true)
                         .build();
             }

@@ -13,9 +13,9 @@ public final class LateResponseException extends IOException {
 
     private final transient Message response;
 
-    LateResponseException(Message answer) {
+    LateResponseException(Message reply) {
         super("the response was delayed");
-        this.response = answer;
+        this.response = reply;
     }
 
     /** {@return the delayed response} */
@@ -25,11 +25,11 @@ public final class LateResponseException extends IOException {
 
     /** Wraps a callback so that it receives late responses like any other, which suits most callers. */
     public static PeerLink.Callback tolerate(PeerLink.Callback callback) {
-        return (answer, failure) -> {
+        return (reply, failure) -> {
             if (failure instanceof LateResponseException late) {
                 callback.accept(late.response, null);
             } else {
-                callback.accept(answer, failure);
+                callback.accept(reply, failure);
             }
         };
     }

@@ -39,7 +39,7 @@ public final class PeerLink extends SimpleChannelInboundHandler<ByteBuf> {
 
     /** Receives a response or a failure. Runs on an event loop, and must not block. */
     public interface Callback {
-        void accept(@Nullable Message answer, @Nullable Throwable failure);
+        void accept(@Nullable Message response, @Nullable Throwable failure);
     }
 
     /** What a link reports to its network. */
@@ -71,12 +71,12 @@ public final class PeerLink extends SimpleChannelInboundHandler<ByteBuf> {
             this.until = until;
         }
 
-        void end(@Nullable Message answer, @Nullable Throwable failure) {
+        void end(@Nullable Message response, @Nullable Throwable failure) {
             Timeout waiting = timeout;
             if (waiting != null) {
                 boolean unused = waiting.cancel();
             }
-            callback.accept(answer, failure);
+            callback.accept(response, failure);
         }
     }
 
@@ -275,7 +275,7 @@ public final class PeerLink extends SimpleChannelInboundHandler<ByteBuf> {
     private void tick() {
         silentTicks = silentNanos() > SILENT_NANOS ? silentTicks + 1 : 0;
         if (lane == Lane.DATA && !hasRead) {
-            call("", PING, 0, TICK_MILLIS, (answer, failure) -> {});
+            call("", PING, 0, TICK_MILLIS, (response, failure) -> {});
         }
         hasRead = false;
     }
@@ -296,10 +296,10 @@ public final class PeerLink extends SimpleChannelInboundHandler<ByteBuf> {
         }
     }
 
-    private void end(int number, @Nullable Message answer, @Nullable Throwable failure) {
+    private void end(int number, @Nullable Message response, @Nullable Throwable failure) {
         Call call = calls.remove(number);
         if (call != null) {
-            call.end(answer, failure);
+            call.end(response, failure);
         }
     }
 
@@ -309,7 +309,7 @@ public final class PeerLink extends SimpleChannelInboundHandler<ByteBuf> {
         hasRead = true;
         RemoteClock known = clock;
         RpcFrame frame = RpcFrame.decode(bytes, known != null);
-        if (!frame.answer()) {
+        if (!frame.isResponse()) {
             throw new IOException("expected a response, got a request");
         }
         boolean isLate = false;

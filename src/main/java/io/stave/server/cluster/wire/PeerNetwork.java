@@ -351,12 +351,12 @@ public final class PeerNetwork implements AutoCloseable {
         if (detour == null) {
             send(direct, "", request, nanos, millis, callback);
         } else {
-            send(detour, to.toString(), request, nanos, millis, (answer, failure) -> {
+            send(detour, to.toString(), request, nanos, millis, (response, failure) -> {
                 if (failure instanceof NotExecutedException) {
                     relayFailedAt.put(to, System.nanoTime());
                     boolean unused = relays.remove(to, detour); // The next request picks another relay.
                 }
-                callback.accept(answer, failure);
+                callback.accept(response, failure);
             });
         }
     }

@@ -172,7 +172,7 @@ public final class PeerServer implements RpcServer {
                 refuse(context, frame.number()); // Any response shows that the connection works.
                 return;
             }
-            if (frame.answer() || processor == null) {
+            if (frame.isResponse() || processor == null) {
                 throw new IOException(
                         "expected a request, got " + request.getClass().getSimpleName());
             }
@@ -243,9 +243,9 @@ public final class PeerServer implements RpcServer {
                 return;
             }
             long left = frame.time() == 0 ? 0 : frame.time() - time();
-            network.relay(frame.address(), frame.message(), left, (answer, failure) -> {
-                if (answer != null) {
-                    waiting.sendResponse(answer);
+            network.relay(frame.address(), frame.message(), left, (response, failure) -> {
+                if (response != null) {
+                    waiting.sendResponse(response);
                 } else if (failure instanceof NotExecutedException) {
                     waiting.sendResponse(RpcFrame.notExecuted(failure.getMessage()));
                 } else {
@@ -259,8 +259,8 @@ public final class PeerServer implements RpcServer {
             return System.nanoTime() - accepted;
         }
 
-        private ByteBuf encode(int number, Message answer, ByteBufAllocator allocator) {
-            return new RpcFrame(true, number, time(), "", answer).encode(allocator, isRouted);
+        private ByteBuf encode(int number, Message response, ByteBufAllocator allocator) {
+            return new RpcFrame(true, number, time(), "", response).encode(allocator, isRouted);
         }
 
         /** Keeps the connection open, since it also carries the control requests that start an epoch. */
@@ -355,8 +355,8 @@ public final class PeerServer implements RpcServer {
     /** A request awaiting its response. */
     private record Request(InboundConnection peer, Channel channel, int number, int length) implements RpcContext {
         @Override
-        public void sendResponse(Object answer) {
-            var unused = channel.writeAndFlush(peer.encode(number, (Message) answer, channel.alloc()))
+        public void sendResponse(Object response) {
+            var unused = channel.writeAndFlush(peer.encode(number, (Message) response, channel.alloc()))
                     .addListener(sent -> peer.done(length));
         }
 

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  *     for none; in a response, when it was sent
  * @param address the final recipient of a relayed request; otherwise empty
  */
-public record RpcFrame(boolean answer, int number, long time, String address, Message message) {
+public record RpcFrame(boolean isResponse, int number, long time, String address, Message message) {
 
     /** The ALPN protocol name for frames with time and address. */
     static final String ROUTED = "stave/2";
@@ -109,7 +109,10 @@ public record RpcFrame(boolean answer, int number, long time, String address, Me
         byte[] to = address.getBytes(StandardCharsets.US_ASCII);
         int header = HEADER_BYTES + (routed ? ROUTE_BYTES + to.length : 0);
         ByteBuf bytes = allocator.buffer(LENGTH_BYTES + header + length);
-        bytes.writeInt(header + length).writeBoolean(answer).writeInt(number).writeByte(type);
+        bytes.writeInt(header + length)
+                .writeBoolean(isResponse)
+                .writeInt(number)
+                .writeByte(type);
         if (routed) {
             bytes.writeLong(time).writeShort(to.length).writeBytes(to);
         }
@@ -134,7 +137,7 @@ public record RpcFrame(boolean answer, int number, long time, String address, Me
         if (bytes.readableBytes() < HEADER_BYTES + (routed ? ROUTE_BYTES : 0)) {
             throw new IOException("frame too short: " + bytes.readableBytes() + " bytes");
         }
-        boolean answer = bytes.readBoolean();
+        boolean isResponse = bytes.readBoolean();
         int number = bytes.readInt();
         int type = bytes.readUnsignedByte();
         if (type >= TYPES.size()) {
@@ -150,7 +153,7 @@ public record RpcFrame(boolean answer, int number, long time, String address, Me
         byte[] message = new byte[bytes.readableBytes()];
         bytes.readBytes(message);
         return new RpcFrame(
-                answer,
+                isResponse,
                 number,
                 time,
                 address,

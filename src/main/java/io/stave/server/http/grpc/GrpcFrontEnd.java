@@ -127,13 +127,13 @@ public final class GrpcFrontEnd {
         call.receive(ServerReflectionRequest.parser(), new GrpcCall.Receiver<>() {
             @Override
             public CompletableFuture<@Nullable Void> message(ServerReflectionRequest request) {
-                ServerReflectionResponse answer = reflected(request);
-                int length = answer.getSerializedSize();
+                ServerReflectionResponse response = reflected(request);
+                int length = response.getSerializedSize();
                 RequestMemory memory = call.exchange().memory();
                 if (!memory.tryReserve(length)) {
                     throw MemoryQueue.outOfMemory();
                 }
-                return call.write(answer)
+                return call.write(response)
                         .onSuccess(sent -> memory.free(length))
                         .otherwiseEmpty() // a disconnected client is not a failure
                         .toCompletionStage()
@@ -149,7 +149,7 @@ public final class GrpcFrontEnd {
     }
 
     private static ServerReflectionResponse reflected(ServerReflectionRequest request) {
-        ServerReflectionResponse.Builder answer = ServerReflectionResponse.newBuilder()
+        ServerReflectionResponse.Builder response = ServerReflectionResponse.newBuilder()
                 .setValidHost(request.getHost())
                 .setOriginalRequest(request);
         FileDescriptor file =
@@ -159,18 +159,18 @@ public final class GrpcFrontEnd {
                     default -> null;
                 };
         if (file != null) {
-            answer.setFileDescriptorResponse(FileDescriptorResponse.newBuilder()
+            response.setFileDescriptorResponse(FileDescriptorResponse.newBuilder()
                     .addFileDescriptorProto(file.toProto().toByteString()));
         } else if (request.hasListServices()) {
             ListServiceResponse.Builder names = ListServiceResponse.newBuilder();
             services().forEach(known -> known.getServices()
                     .forEach(service ->
                             names.addService(ServiceResponse.newBuilder().setName(service.getFullName()))));
-            answer.setListServicesResponse(names);
+            response.setListServicesResponse(names);
         } else {
-            answer.setErrorResponse(
+            response.setErrorResponse(
                     ErrorResponse.newBuilder().setErrorCode(NOT_FOUND).setErrorMessage("no such file or symbol"));
         }
-        return answer.build();
+        return response.build();
     }
 }

@@ -240,11 +240,11 @@ public final class GrpcStore {
                 false);
         Consistency consistency = GrpcMessages.consistency(request.getConsistency());
         Idempotency once = once(request.getNamespace(), request.getIdempotencyKey(), request);
-        execute(call, command, once, consistency, result -> answer(call, result, consistency));
+        execute(call, command, once, consistency, result -> sendResponse(call, result, consistency));
     }
 
     /** Sends the result of a put. */
-    void answer(GrpcCall call, Result result, Consistency consistency) {
+    void sendResponse(GrpcCall call, Result result, Consistency consistency) {
         if (result.status() == Status.HANDED_OFF) {
             call.respond(PutResponse.newBuilder()
                     .setHandedOff(true)
@@ -255,13 +255,13 @@ public final class GrpcStore {
         if (!result.done()) {
             throw GrpcMessages.failed(result.value());
         }
-        PutResponse.Builder answer = PutResponse.newBuilder()
+        PutResponse.Builder response = PutResponse.newBuilder()
                 .setVersion(result.version())
                 .setReplicas(shared.service().replicas(consistency));
         if (result.number() != Value.NEVER) {
-            answer.setExpires(GrpcMessages.timestamp(result.number()));
+            response.setExpires(GrpcMessages.timestamp(result.number()));
         }
-        call.respond(answer.build());
+        call.respond(response.build());
     }
 
     private static @Nullable Idempotency once(String namespace, String name, MessageLite request) {
@@ -350,7 +350,7 @@ public final class GrpcStore {
             call.exchange()
                     .callWithRetry(
                             () -> MultiKeyHandler.executeEach(shared.service(), operations.commands(), consistency),
-                            results -> answer(call, operations, results, consistency));
+                            results -> sendResponse(call, operations, results, consistency));
             return;
         }
         ServiceTransaction transaction =
@@ -359,19 +359,20 @@ public final class GrpcStore {
             if (!outcome.applied()) {
                 throw operations.failed(outcome.failed());
             }
-            answer(call, operations, outcome.results(), consistency);
+            sendResponse(call, operations, outcome.results(), consistency);
         });
     }
 
-    private void answer(GrpcCall call, BatchOperations operations, List<Result> results, Consistency consistency) {
-        BatchResponse.Builder answer =
+    private void sendResponse(
+            GrpcCall call, BatchOperations operations, List<Result> results, Consistency consistency) {
+        BatchResponse.Builder response =
                 BatchResponse.newBuilder().setReplicas(shared.service().replicas(consistency));
         Iterator<Result> next = results.iterator();
         for (BatchOperations.Operation operation : operations.operations()) {
             long version = operation.kind() == Kind.CHECK ? 0 : next.next().version();
-            answer.addResults(OperationResult.newBuilder().setVersion(version));
+            response.addResults(OperationResult.newBuilder().setVersion(version));
         }
-        call.respond(answer.build());
+        call.respond(response.build());
     }
 
     private void add(BatchOperations operations, NamespacedKey key, Operation operation) {

@@ -215,7 +215,7 @@ final class GrpcStreams {
                 call.exchange()
                         .callWithRetry(
                                 () -> begun.commit(type, expiry, condition),
-                                result -> store.answer(call, result, consistency));
+                                result -> store.sendResponse(call, result, consistency));
             });
         }
     }

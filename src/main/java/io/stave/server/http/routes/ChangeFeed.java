@@ -94,10 +94,10 @@ public final class ChangeFeed {
             Exchange exchange, Query query, boolean values, ObjLongConsumer<ChangedKeys> next) {
         String after = query.after();
         boolean reads = values && after != null;
-        CompletableFuture<ChangedKeys> answer = values && after != null && query.waitMillis() == 0
+        CompletableFuture<ChangedKeys> future = values && after != null && query.waitMillis() == 0
                 ? CompletableFuture.completedFuture(new ChangedKeys(List.of(), after, true))
                 : shared.service().changes(query);
-        exchange.then(answer.handle((changed, failure) -> failure), failure -> {
+        exchange.then(future.handle((changed, failure) -> failure), failure -> {
             if (exchange.isGone()) {
                 return;
             }
@@ -106,7 +106,7 @@ public final class ChangeFeed {
                 return;
             }
             exchange.requirePermission(); // the wait may have been long
-            ChangedKeys changed = answer.join();
+            ChangedKeys changed = future.join();
             if (reads) { // even after a timeout: there may be writes that are not yet synced
                 changedValues.read(exchange, query, next);
                 return;
@@ -121,7 +121,7 @@ public final class ChangeFeed {
                 });
             }
         });
-        return answer;
+        return future;
     }
 
     /** {@return the error to report to the client for a failed query} */

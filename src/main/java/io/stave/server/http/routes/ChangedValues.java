@@ -48,10 +48,10 @@ final class ChangedValues {
     }
 
     private void read(Exchange exchange, Query query, long taken, ObjLongConsumer<ChangedKeys> next) {
-        CompletableFuture<ChangedKeys> answer = shared.service()
+        CompletableFuture<ChangedKeys> future = shared.service()
                 .changes(query)
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(ChangeFeed.explain(failure)));
-        exchange.then(answer, changed -> {
+        exchange.then(future, changed -> {
             // Adjust the existing reservation: released memory might go to other woken watchers and not come back.
             long held = ChangeFeed.bytes(changed);
             if (held <= taken) {

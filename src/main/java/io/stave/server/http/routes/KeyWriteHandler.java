@@ -147,7 +147,7 @@ public final class KeyWriteHandler {
                     isHash ? Value.Type.HASH : Value.Type.STRING);
             ServiceTransaction transaction = new ServiceTransaction(List.of(put), List.of(), false, idempotency);
             exchange.callWithRetry(
-                    () -> shared.service().execute(transaction, consistency), outcome -> answer(outcome.result()));
+                    () -> shared.service().execute(transaction, consistency), outcome -> respond(outcome.result()));
         }
 
         @Override
@@ -169,13 +169,13 @@ public final class KeyWriteHandler {
             long expiry = expiry(ttl);
             Upload whole = upload;
             if (whole != null) {
-                exchange.callWithRetry(() -> whole.commit(contentType, expiry, condition), this::answer);
+                exchange.callWithRetry(() -> whole.commit(contentType, expiry, condition), this::respond);
             }
         }
 
-        private void answer(Result result) {
+        private void respond(Result result) {
             if (result.status() == Result.Status.HANDED_OFF) {
-                answerHandOff(exchange, key, result);
+                respondToHandOff(exchange, key, result);
                 return;
             }
             if (!result.done()) {
@@ -205,7 +205,7 @@ public final class KeyWriteHandler {
         exchange.callWithRetry(() -> shared.service().execute(transaction, consistency), outcome -> {
             Result result = outcome.result();
             if (result.status() == Result.Status.HANDED_OFF) {
-                answerHandOff(exchange, key, result);
+                respondToHandOff(exchange, key, result);
                 return;
             }
             if (result.status() == Result.Status.ABSENT) {
@@ -223,7 +223,7 @@ public final class KeyWriteHandler {
     }
 
     /** The write is durable on this node, but the cluster has not applied it yet. */
-    private static void answerHandOff(Exchange exchange, NamespacedKey key, Result result) {
+    private static void respondToHandOff(Exchange exchange, NamespacedKey key, Result result) {
         exchange.json(202, json -> {
             ResponseJson.writeKey(json, key.bytes());
             json.writeBooleanField("handed_off", true);

@@ -85,7 +85,7 @@ public final class MultiKeyHandler {
                 limit(exchange.target()),
                 values,
                 limit -> shared.service().list(namespace, prefix, cursor, limit, values, consistency),
-                (page, held) -> answer(exchange, values ? truncate(page, held) : page, held, changes));
+                (page, held) -> respond(exchange, values ? truncate(page, held) : page, held, changes));
     }
 
     private static long bytes(Item item) {
@@ -123,7 +123,7 @@ public final class MultiKeyHandler {
                 page.items().size() == 1 ? page.next() : first.key());
     }
 
-    private static void answer(Exchange exchange, Page page, long held, @Nullable String changes) {
+    private static void respond(Exchange exchange, Page page, long held, @Nullable String changes) {
         long bytes = page.items().stream().mapToLong(MultiKeyHandler::bytes).sum();
         if (bytes > held && !exchange.memory().tryReserve(bytes - held)) {
             throw HttpException.busy("other requests are using the memory; try again soon, or request fewer keys");
@@ -209,7 +209,7 @@ public final class MultiKeyHandler {
             }
             exchange.callWithRetry(
                     () -> executeEach(shared.service(), batch.commands(), consistency),
-                    results -> answer(exchange, batch, results, consistency));
+                    results -> respond(exchange, batch, results, consistency));
             return;
         }
         Idempotency idempotency = name == null ? null : KeyWriteHandler.idempotency(namespace, name, "POST", body);
@@ -219,7 +219,7 @@ public final class MultiKeyHandler {
             if (!outcome.applied()) {
                 throw batch.failed(outcome.failed());
             }
-            answer(exchange, batch, outcome.results(), consistency);
+            respond(exchange, batch, outcome.results(), consistency);
         });
     }
 
@@ -258,7 +258,7 @@ public final class MultiKeyHandler {
                 : failure;
     }
 
-    private void answer(Exchange exchange, BatchOperations batch, List<Result> results, Consistency consistency) {
+    private void respond(Exchange exchange, BatchOperations batch, List<Result> results, Consistency consistency) {
         exchange.json(200, json -> {
             json.writeNumberField("replicas", shared.service().replicas(consistency));
             json.writeArrayFieldStart("results");

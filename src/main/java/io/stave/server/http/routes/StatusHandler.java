@@ -285,10 +285,10 @@ public final class StatusHandler {
     }
 
     /** Runs off the event loop, because some statistics are slow to compute. */
-    private <T> void runBlocking(Exchange exchange, Supplier<T> call, Consumer<T> answer) {
+    private <T> void runBlocking(Exchange exchange, Supplier<T> call, Consumer<T> onResult) {
         CompletableFuture<T> result = new CompletableFuture<>();
         var unused =
                 vertx.executeBlocking(call::get, false).onComplete(result::complete, result::completeExceptionally);
-        exchange.then(result, answer);
+        exchange.then(result, onResult);
     }
 }

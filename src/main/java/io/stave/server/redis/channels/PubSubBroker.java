@@ -92,7 +92,7 @@ public final class PubSubBroker {
         peers = service::publish;
         survey = service::survey;
         // A cluster client queries every node and adds up the replies, so only its own node reports its subscribers.
-        service.answerSurveys(query -> SubscriberQuery.encodeReply(
+        service.setSurveyResponder(query -> SubscriberQuery.encodeReply(
                 countLocally(SubscriberQuery.decode(query), client -> !client.isClusterClient())));
         events.connect(service);
     }

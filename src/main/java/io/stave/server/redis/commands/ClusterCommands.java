@@ -43,11 +43,11 @@ final class ClusterCommands {
         if (shards.isEmpty()) {
             throw new ReplyException("ERR This instance has cluster support disabled");
         }
-        SubcommandHelp.withHelp("CLUSTER", (asking, subcommand) -> answer(asking, subcommand, shards))
+        SubcommandHelp.withHelp("CLUSTER", (asking, subcommand) -> runSubcommand(asking, subcommand, shards))
                 .run(client, words);
     }
 
-    private static void answer(RedisSession client, CommandArgs words, List<ShardInfo> shards) {
+    private static void runSubcommand(RedisSession client, CommandArgs words, List<ShardInfo> shards) {
         if (words.is(1, "KEYSLOT") && words.count() == 3) {
             int slot = Slots.of(words.key(2, client.namespace()));
             client.reply((nothing, out) -> out.number(slot));

@@ -227,14 +227,14 @@ final class ConnectionCommands {
     }
 
     private static void client(RedisSession client, CommandArgs words) {
-        Reply<Void> answer = (nothing, out) -> out.ok();
+        Reply<Void> replyWriter = (nothing, out) -> out.ok();
         int count = words.count();
         if (words.is(1, "ID") && count == 2) {
-            answer = (nothing, out) -> out.number(client.id());
+            replyWriter = (nothing, out) -> out.number(client.id());
         } else if (words.is(1, "SETNAME") && count == 3) {
             client.info().name = clientAttribute(words, 2, "Client names");
         } else if (words.is(1, "GETNAME") && count == 2) {
-            answer = (nothing, out) -> {
+            replyWriter = (nothing, out) -> {
                 if (client.info().name.isEmpty()) {
                     out.nil();
                 } else {
@@ -244,10 +244,10 @@ final class ConnectionCommands {
         } else if (words.is(1, "SETINFO") && count == 4) {
             setInfo(client, words);
         } else if (words.is(1, "INFO") && count == 2) {
-            answer = (nothing, out) -> out.text(client.describe() + "\n");
+            replyWriter = (nothing, out) -> out.text(client.describe() + "\n");
         } else if (words.is(1, "LIST")) {
             client.check(Right.ADMIN, null);
-            answer = (nothing, out) -> out.text(client.clients().all().values().stream()
+            replyWriter = (nothing, out) -> out.text(client.clients().all().values().stream()
                     .map(other -> other.describe() + "\n")
                     .collect(Collectors.joining()));
         } else if (words.is(1, "REPLY") && count == 3) {
@@ -255,7 +255,7 @@ final class ConnectionCommands {
         } else if ((!words.is(1, "NO-EVICT") && !words.is(1, "NO-TOUCH")) || count != 3) {
             throw RedisCommandTable.unknownSubcommand(words);
         }
-        client.reply(answer);
+        client.reply(replyWriter);
     }
 
     private static void setInfo(RedisSession client, CommandArgs words) {

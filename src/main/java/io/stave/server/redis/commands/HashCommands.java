@@ -142,13 +142,13 @@ final class HashCommands {
         return value;
     }
 
-    private static void read(RedisSession client, CommandArgs words, Reply<Hash> answer) {
-        client.read(client.key(words, 1), (value, out) -> answer.write(Hash.of(checkType(value)), out));
+    private static void read(RedisSession client, CommandArgs words, Reply<Hash> reply) {
+        client.read(client.key(words, 1), (value, out) -> reply.write(Hash.of(checkType(value)), out));
     }
 
     /** Reads single fields, which is cheap even between the updates of a script. */
-    private static void lookUp(RedisSession client, CommandArgs words, Reply<Hash.Lookup> answer) {
-        client.read(client.key(words, 1), (value, out) -> answer.write(Hash.lookup(checkType(value)), out));
+    private static void lookUp(RedisSession client, CommandArgs words, Reply<Hash.Lookup> reply) {
+        client.read(client.key(words, 1), (value, out) -> reply.write(Hash.lookup(checkType(value)), out));
     }
 
     private static void write(byte @Nullable [] value, RespOutput out) {
@@ -176,11 +176,11 @@ final class HashCommands {
     }
 
     /** Executes a command that may name very many fields. */
-    private static void change(RedisSession client, CommandArgs words, CommandFactory maker, Reply<Outcome> answer) {
-        client.execute(words, (all, namespace) -> List.of(maker.make(all, all.key(1, namespace))), answer);
+    private static void change(RedisSession client, CommandArgs words, CommandFactory maker, Reply<Outcome> reply) {
+        client.execute(words, (all, namespace) -> List.of(maker.make(all, all.key(1, namespace))), reply);
     }
 
-    private static void set(RedisSession client, CommandArgs words, String name, Reply<Outcome> answer) {
+    private static void set(RedisSession client, CommandArgs words, String name, Reply<Outcome> reply) {
         if (words.count() % 2 == 1) {
             throw RedisSession.wrongArity(name);
         }
@@ -194,7 +194,7 @@ final class HashCommands {
                     }
                     return new SetFields(key, false, fields);
                 },
-                answer);
+                reply);
     }
 
     /** {@return the arguments after the key} */

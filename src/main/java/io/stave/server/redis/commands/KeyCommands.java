@@ -230,13 +230,13 @@ final class KeyCommands {
         if (words.count() != 3) {
             throw RedisCommandTable.unknownSubcommand(words);
         }
-        Reply<Value> answer;
+        Reply<Value> reply;
         if (words.is(1, "ENCODING")) {
-            answer = (value, out) -> out.bulk(encoding(value));
+            reply = (value, out) -> out.bulk(encoding(value));
         } else if (words.is(1, "REFCOUNT")) {
-            answer = (value, out) -> out.number(1);
+            reply = (value, out) -> out.number(1);
         } else if (words.is(1, "IDLETIME")) {
-            answer = (value, out) -> out.number(Math.max(0, client.now() - value.written()) / 1_000);
+            reply = (value, out) -> out.number(Math.max(0, client.now() - value.written()) / 1_000);
         } else if (words.is(1, "FREQ")) {
             throw new ReplyException("ERR An LFU maxmemory policy is not selected, access frequency not tracked. "
                     + "Please note that when switching between policies at runtime LRU and LFU data will take some "
@@ -244,7 +244,7 @@ final class KeyCommands {
         } else {
             throw RedisCommandTable.unknownSubcommand(words);
         }
-        readIfPresent(client, client.key(words, 2), answer);
+        readIfPresent(client, client.key(words, 2), reply);
     }
 
     /** Returns the encoding that Redis would report, from which some tools estimate memory use. */
@@ -271,12 +271,12 @@ final class KeyCommands {
         readIfPresent(client, client.key(words, 2), (value, out) -> out.number(keyLength + value.length()));
     }
 
-    private static void readIfPresent(RedisSession client, NamespacedKey key, Reply<Value> answer) {
+    private static void readIfPresent(RedisSession client, NamespacedKey key, Reply<Value> reply) {
         client.read(key, (@Nullable Value value, RespOutput out) -> {
             if (value == null) {
                 out.nil();
             } else {
-                answer.write(value, out);
+                reply.write(value, out);
             }
         });
     }

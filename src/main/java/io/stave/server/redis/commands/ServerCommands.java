@@ -98,11 +98,12 @@ final class ServerCommands {
     }
 
     private static void replyWithStub(RedisSession client, CommandArgs words) {
-        Reply<@Nullable Void> answer = STUB_REPLIES.get((words.text(0) + " " + words.text(1)).toUpperCase(Locale.ROOT));
-        if (answer == null) {
+        Reply<@Nullable Void> replyWriter =
+                STUB_REPLIES.get((words.text(0) + " " + words.text(1)).toUpperCase(Locale.ROOT));
+        if (replyWriter == null) {
             throw RedisCommandTable.unknownSubcommand(words);
         }
-        client.reply(answer);
+        client.reply(replyWriter);
     }
 
     private static void config(RedisSession client, CommandArgs words, KeyspaceNotifier events) {

@@ -121,10 +121,10 @@ public final class RespOutput {
 
     /** Writes a reply. If that throws a {@link ReplyException}, replaces the partial output with the error. */
     @SuppressWarnings("NullAway") // NullAway does not see that T may be nullable.
-    public <T extends @Nullable Object> void write(Reply<T> answer, @Nullable T result) {
+    public <T extends @Nullable Object> void write(Reply<T> replyWriter, @Nullable T result) {
         int place = length;
         try {
-            answer.write(result, this);
+            replyWriter.write(result, this);
         } catch (ReplyException e) {
             truncate(place);
             error(String.valueOf(e.getMessage()));

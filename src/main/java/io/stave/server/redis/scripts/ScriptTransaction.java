@@ -75,8 +75,8 @@ public final class ScriptTransaction {
                     Reason.UNAVAILABLE,
                     "scripts in a transaction require release 0.4 on all nodes of the cluster; nothing was written");
         }
-        return service.call(List.of(call)).thenApply(answers -> {
-            Outcome outcome = decodeOutcome(answers.get(0));
+        return service.call(List.of(call)).thenApply(replies -> {
+            Outcome outcome = decodeOutcome(replies.get(0));
             for (Result result : outcome.results()) {
                 Value value = result.value();
                 if (value != null && value.isChunked()) {
@@ -104,9 +104,9 @@ public final class ScriptTransaction {
         return bytes.toByteArray();
     }
 
-    private static Outcome decodeOutcome(byte[] answer) {
+    private static Outcome decodeOutcome(byte[] response) {
         try {
-            return OutcomeCodec.decode(new DataInputStream(new ByteArrayInputStream(answer)))
+            return OutcomeCodec.decode(new DataInputStream(new ByteArrayInputStream(response)))
                     .get();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

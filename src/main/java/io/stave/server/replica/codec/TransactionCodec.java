@@ -7,7 +7,6 @@ import io.stave.server.service.Command.AddDecimal;
 import io.stave.server.service.Command.Append;
 import io.stave.server.service.Command.Copy;
 import io.stave.server.service.Command.Delete;
-import io.stave.server.service.Command.Divide;
 import io.stave.server.service.Command.DropChunks;
 import io.stave.server.service.Command.Get;
 import io.stave.server.service.Command.Put;
@@ -15,6 +14,7 @@ import io.stave.server.service.Command.PutNew;
 import io.stave.server.service.Command.RaiseVersions;
 import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.Command.SetRange;
+import io.stave.server.service.Command.SplitShard;
 import io.stave.server.service.Condition;
 import io.stave.server.service.HandOff;
 import io.stave.server.service.Hash.Field;
@@ -104,14 +104,14 @@ public final class TransactionCodec {
     private static final byte COPY = 10;
     private static final byte ADD_CHUNK = 11;
     private static final byte DROP_CHUNKS = 12;
-    private static final byte DIVIDE = 13;
+    private static final byte SPLIT = 13;
     private static final byte HAND_OFF = 14;
     private static final byte RAISE_VERSIONS = 15;
     private static final byte SET_FIELDS = 16;
     private static final byte DELETE_FIELDS = 17;
     private static final byte ADD_TO_FIELD = 18;
     private static final byte ADD_DECIMAL_TO_FIELD = 19;
-    private static final byte DIVIDE_INHERITING = 20;
+    private static final byte SPLIT_INHERITING = 20;
     private static final byte HAND_OFF_WITH_VERSION = 21;
 
     private static final int HAS_CHUNKS = 1;
@@ -231,11 +231,11 @@ public final class TransactionCodec {
         } else if (command instanceof DropChunks drop) {
             begin(DROP_CHUNKS, drop.key(), out);
             out.writeLong(drop.id());
-        } else if (command instanceof Divide divide) {
-            begin(divide.inherits() ? DIVIDE_INHERITING : DIVIDE, divide.key(), out);
-            out.writeInt(divide.group());
-            out.write(divide.slots().encode());
-            LengthPrefixed.write(String.join(",", divide.members()).getBytes(StandardCharsets.US_ASCII), out);
+        } else if (command instanceof SplitShard splitCommand) {
+            begin(splitCommand.inherits() ? SPLIT_INHERITING : SPLIT, splitCommand.key(), out);
+            out.writeInt(splitCommand.group());
+            out.write(splitCommand.slots().encode());
+            LengthPrefixed.write(String.join(",", splitCommand.members()).getBytes(StandardCharsets.US_ASCII), out);
         } else if (command instanceof RaiseVersions raise) {
             begin(RAISE_VERSIONS, raise.key(), out);
             out.writeLong(raise.epoch());
@@ -393,8 +393,8 @@ public final class TransactionCodec {
             case COPY -> new Copy(key, key(in), in.get() != 0, in.get() != 0);
             case ADD_CHUNK -> new AddChunk(key, in.getLong(), in.getInt(), LengthPrefixed.read(in));
             case DROP_CHUNKS -> new DropChunks(key, in.getLong());
-            case DIVIDE, DIVIDE_INHERITING ->
-                new Divide(in.getInt(), Slots.decode(in), List.of(text(in).split(",")), kind != DIVIDE);
+            case SPLIT, SPLIT_INHERITING ->
+                new SplitShard(in.getInt(), Slots.decode(in), List.of(text(in).split(",")), kind != SPLIT);
             case RAISE_VERSIONS -> new RaiseVersions(in.getLong());
             case SET_FIELDS -> new SetFields(key, in.get() != 0, fields(in));
             case DELETE_FIELDS -> new DeleteFields(key, names(in));

@@ -23,7 +23,7 @@ public final class CurrentValueLoader {
     private final Query query;
     private final ChangedKeys changed;
     private final List<ChangedKey> done = new ArrayList<>();
-    private final CompletableFuture<ChangedKeys> answer = new CompletableFuture<>();
+    private final CompletableFuture<ChangedKeys> future = new CompletableFuture<>();
     private long left;
 
     private CurrentValueLoader(KeyValueService service, Query query, ChangedKeys changed) {
@@ -37,7 +37,7 @@ public final class CurrentValueLoader {
     public static CompletableFuture<ChangedKeys> add(KeyValueService service, Query query, ChangedKeys changed) {
         CurrentValueLoader values = new CurrentValueLoader(service, query, changed);
         values.loadRemaining();
-        return values.answer;
+        return values.future;
     }
 
     /** Loops until a read has to wait, so that completed reads do not cause recursion. */
@@ -54,7 +54,7 @@ public final class CurrentValueLoader {
             if (!all.isDone() || all.isCompletedExceptionally()) {
                 var unused = all.whenComplete((nothing, failure) -> {
                     if (failure != null) {
-                        answer.completeExceptionally(ServiceException.cause(failure));
+                        future.completeExceptionally(ServiceException.cause(failure));
                     } else {
                         add(group, values);
                         loadRemaining();
@@ -64,7 +64,7 @@ public final class CurrentValueLoader {
             }
             add(group, values);
         }
-        answer.complete(new ChangedKeys(done, changed.cursor(), changed.more(), changed.lagMillis()));
+        future.complete(new ChangedKeys(done, changed.cursor(), changed.more(), changed.lagMillis()));
     }
 
     private CompletableFuture<@Nullable Value> get(ChangedKey change) {

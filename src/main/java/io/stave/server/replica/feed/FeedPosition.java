@@ -15,9 +15,9 @@ import java.util.zip.CRC32C;
  * have been seen. It names no shard, so it survives splits and moves, because a slot's versions move with its data.
  * Immutable.
  *
- * <p>A reader that starts far back does not see superseded changes. Until it has seen their replacements, its view is
- * not consistent with any single version. Another replica may not have those yet, so each range also carries the
- * version at which the view becomes consistent.
+ * <p>The feed omits changes that a later write has superseded. A reader that starts far back therefore has no
+ * consistent view until it has also received those later writes. It may resume on another replica that has not applied
+ * them yet, so each range also carries the version at which the view becomes consistent.
  *
  * <p>The text encoding is Base64 of: u8 format 1, u64 id, u64 version; or, if that is not enough, u8 format 2, u64 id,
  * and for each range u16 first slot, u64 version, u64 consistent version. A CRC-32C follows, because a mistyped cursor

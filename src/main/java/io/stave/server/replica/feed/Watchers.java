@@ -79,14 +79,14 @@ public final class Watchers {
             FeedPosition after,
             long until,
             long lagMillis,
-            CompletableFuture<ChangedKeys> answer) {
+            CompletableFuture<ChangedKeys> response) {
 
         Waiting at(FeedPosition reached) {
-            return new Waiting(number, query, prefix, reached, until, lagMillis, answer);
+            return new Waiting(number, query, prefix, reached, until, lagMillis, response);
         }
 
         Waiting withLag(long millis) {
-            return new Waiting(number, query, prefix, after, until, millis, answer);
+            return new Waiting(number, query, prefix, after, until, millis, response);
         }
 
         @Override
@@ -136,28 +136,28 @@ public final class Watchers {
 
     /** Completes at the first change, or when the wait times out. */
     public CompletableFuture<ChangedKeys> poll(Query query) {
-        CompletableFuture<ChangedKeys> answer = new CompletableFuture<>();
+        CompletableFuture<ChangedKeys> response = new CompletableFuture<>();
         long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(query.waitMillis());
         synchronized (this) {
             asked = System.nanoTime();
         }
-        then(source.follow(), answer, present -> {
+        then(source.follow(), response, present -> {
             String cursor = query.after();
             FeedPosition after = cursor == null ? null : FeedPosition.decode(cursor, present.id());
-            then(catchUps.next(), answer, lagMillis -> {
+            then(catchUps.next(), response, lagMillis -> {
                 ByteBuffer prefix = ByteBuffer.wrap(
                         NamespacedKey.of(query.namespace(), query.prefix()).stored());
                 Waiting one = new Waiting(
-                        number(), query, prefix, after == null ? reached() : after, until, lagMillis, answer);
+                        number(), query, prefix, after == null ? reached() : after, until, lagMillis, response);
                 if (after == null && query.waitMillis() == 0) { // the request is only for a cursor
-                    answer.complete(answer(one, List.of(), one.after, false));
+                    response.complete(toResponse(one, List.of(), one.after, false));
                     return;
                 }
-                var unused = answer.whenComplete((found, failure) -> forget(one)); // the client may disconnect
+                var unused = response.whenComplete((found, failure) -> forget(one)); // the client may disconnect
                 serve(one);
             });
         });
-        return answer;
+        return response;
     }
 
     private synchronized long number() {
@@ -169,10 +169,10 @@ public final class Watchers {
     }
 
     /** Continues with a result. A failure completes the request. */
-    private static <T> void then(CompletableFuture<T> result, CompletableFuture<?> answer, Step<T> step) {
+    private static <T> void then(CompletableFuture<T> result, CompletableFuture<?> response, Step<T> step) {
         var unused = result.thenAccept(step::take).exceptionally(failure -> {
             Throwable cause = ServiceException.cause(failure);
-            answer.completeExceptionally(
+            response.completeExceptionally(
                     cause instanceof ChangesLostException || cause instanceof IllegalArgumentException
                             ? cause
                             : ServiceException.refusal(cause));
@@ -183,15 +183,15 @@ public final class Watchers {
     /** Responds from memory, parks the request, or reads from the source. */
     @SuppressWarnings("ByteBufferBackingArray") // a prefix wraps a whole array
     private void serve(Waiting one) {
-        if (one.answer.isDone() || serveFromMemory(one)) {
+        if (one.response.isDone() || serveFromMemory(one)) {
             return;
         }
-        then(source.read(one.after, one.prefix.array(), one.query.limit()), one.answer, found -> {
+        then(source.read(one.after, one.prefix.array(), one.query.limit()), one.response, found -> {
             if (found.more() || !found.changes().isEmpty() || isTimedOut(one)) {
-                one.answer.complete(answer(one, found.changes(), found.reached(), found.more()));
+                one.response.complete(toResponse(one, found.changes(), found.reached(), found.more()));
             } else if (one.after.isAtLeast(
                     found.reached())) { // the replica that was read lags the one that reports changes
-                then(pause(one), one.answer, this::serve);
+                then(pause(one), one.response, this::serve);
             } else {
                 serve(one.at(found.reached()));
             }
@@ -208,7 +208,7 @@ public final class Watchers {
     }
 
     private void start(Waiting one) {
-        then(CompletableFuture.completedFuture(one), one.answer, this::serve);
+        then(CompletableFuture.completedFuture(one), one.response, this::serve);
     }
 
     /** Responds from memory or parks the request. Returns false if the source must be read. */
@@ -224,7 +224,7 @@ public final class Watchers {
                 return true;
             }
         }
-        one.answer.complete(found);
+        one.response.complete(found);
         return true;
     }
 
@@ -281,7 +281,7 @@ public final class Watchers {
                     continue;
                 }
                 if ((found.size() >= one.query.limit() || bytes > MAX_BYTES) && change.place() != place) {
-                    return answer(one, found, place == Long.MIN_VALUE ? until : until.and(told.slots, place), true);
+                    return toResponse(one, found, place == Long.MIN_VALUE ? until : until.and(told.slots, place), true);
                 }
                 found.add(change);
                 bytes += change.bytes();
@@ -289,7 +289,7 @@ public final class Watchers {
             }
             until = until.and(told.behind);
         }
-        return answer(one, found, one.after.and(reached), false);
+        return toResponse(one, found, one.after.and(reached), false);
     }
 
     private static boolean startsWith(NamespacedKey key, ByteBuffer prefix) {
@@ -298,7 +298,7 @@ public final class Watchers {
                 && ByteBuffer.wrap(key.stored(), 0, length).equals(prefix);
     }
 
-    private static ChangedKeys answer(Waiting to, List<KeyChange> changes, FeedPosition reached, boolean more) {
+    private static ChangedKeys toResponse(Waiting to, List<KeyChange> changes, FeedPosition reached, boolean more) {
         int prefixLength = to.query.namespace().prefix().length;
         List<ChangedKey> shown = new ArrayList<>(changes.size());
         for (KeyChange change : changes) {
@@ -340,7 +340,7 @@ public final class Watchers {
      * @param whole the version by which the replacements of all omitted changes have appeared
      */
     public void publish(Slots slots, long after, List<KeyChange> all, long place, long whole) {
-        Map<Waiting, ChangedKeys> answers = new HashMap<>();
+        Map<Waiting, ChangedKeys> responses = new HashMap<>();
         synchronized (this) {
             FeedPosition before = reached;
             if (before.of(slots) < after) {
@@ -368,7 +368,7 @@ public final class Watchers {
                 ChangedKeys found = page(one, List.of(told));
                 if (!found.changes().isEmpty()) {
                     remove(one);
-                    answers.put(one, found);
+                    responses.put(one, found);
                 }
             }
             while (recentBytes > MAX_BYTES && recent.size() > 1) {
@@ -377,7 +377,7 @@ public final class Watchers {
                 from = oldest.behind;
             }
         }
-        answers.forEach((one, answer) -> one.answer.complete(answer));
+        responses.forEach((one, response) -> one.response.complete(response));
     }
 
     /** Completes the requests whose wait has timed out. To be called several times per second. */
@@ -393,11 +393,11 @@ public final class Watchers {
             }
         }
         if (stopping) {
-            late.forEach(one -> one.answer.complete(answer(one, List.of(), one.after, false)));
+            late.forEach(one -> one.response.complete(toResponse(one, List.of(), one.after, false)));
         } else if (!late.isEmpty()) {
             // The silence may mean that this node was cut off during the wait.
             CompletableFuture<Long> round = catchUps.next();
-            late.forEach(one -> then(round, one.answer, lagMillis -> serve(one.withLag(lagMillis))));
+            late.forEach(one -> then(round, one.response, lagMillis -> serve(one.withLag(lagMillis))));
         }
     }
 

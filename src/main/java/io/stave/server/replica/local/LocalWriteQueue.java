@@ -33,7 +33,7 @@ final class LocalWriteQueue implements TransactionLog, WriteScheduler.Queue {
     /** The memory cost of a queued transaction, excluding keys and values. */
     private static final int OVERHEAD = 256;
 
-    private record Request(ServiceTransaction transaction, long bytes, CompletableFuture<Outcome> answer) {}
+    private record Request(ServiceTransaction transaction, long bytes, CompletableFuture<Outcome> future) {}
 
     private final LocalReplica replica;
     private final KeyEventSource watch;
@@ -92,7 +92,7 @@ final class LocalWriteQueue implements TransactionLog, WriteScheduler.Queue {
             waiting.add(request);
             scheduler.requestAdded();
         }
-        return request.answer;
+        return request.future;
     }
 
     @Override
@@ -142,7 +142,7 @@ final class LocalWriteQueue implements TransactionLog, WriteScheduler.Queue {
             waiting.clear();
             waitingBytes = 0;
         }
-        refused.forEach(request -> request.answer.completeExceptionally(unavailable("the store has stopped writing")));
+        refused.forEach(request -> request.future.completeExceptionally(unavailable("the store has stopped writing")));
     }
 
     private synchronized void resume() {
@@ -161,7 +161,7 @@ final class LocalWriteQueue implements TransactionLog, WriteScheduler.Queue {
             return writeAll(requests);
         } catch (RuntimeException | Error e) {
             ServiceException unknown = unknown(e);
-            requests.forEach(request -> request.answer.completeExceptionally(unknown));
+            requests.forEach(request -> request.future.completeExceptionally(unknown));
             return true;
         }
     }
@@ -173,7 +173,7 @@ final class LocalWriteQueue implements TransactionLog, WriteScheduler.Queue {
             if (count == 0) {
                 ServiceException stopped = unavailable("the store has stopped writing");
                 requests.forEach(request ->
-                        request.answer.completeExceptionally(stopped)); // no effect on those already completed
+                        request.future.completeExceptionally(stopped)); // no effect on those already completed
                 return false;
             }
             requests.subList(0, count).clear(); // their results may hold large values
@@ -199,19 +199,19 @@ final class LocalWriteQueue implements TransactionLog, WriteScheduler.Queue {
             if (tried.size() > 1) {
                 return oneByOne(tried) ? tried.size() : 0;
             }
-            tried.get(0).answer.completeExceptionally(ServiceException.refusal(e));
+            tried.get(0).future.completeExceptionally(ServiceException.refusal(e));
             return 1;
         } catch (RuntimeException | OutOfMemoryError e) {
             replica.giveUp();
             ServiceException unknown = unknown(e);
-            tried.forEach(request -> request.answer.completeExceptionally(unknown));
+            tried.forEach(request -> request.future.completeExceptionally(unknown));
             return e instanceof StoreFailedException ? 0 : tried.size();
         }
         for (int i = 0; i < outcomes.size(); i++) {
             Outcome outcome = outcomes.get(i);
             if (outcome != null) {
                 watch.applied(requests.get(i).transaction, outcome);
-                requests.get(i).answer.complete(outcome);
+                requests.get(i).future.complete(outcome);
             }
         }
         return tried.size();
@@ -220,7 +220,7 @@ final class LocalWriteQueue implements TransactionLog, WriteScheduler.Queue {
     /** On a full disk deletes still work, and a small put may fit where a large one did not. */
     private boolean oneByOne(List<Request> requests) {
         for (Request request : requests) {
-            if (!request.answer.isDone() && writeBatch(List.of(request)) == 0) {
+            if (!request.future.isDone() && writeBatch(List.of(request)) == 0) {
                 return false;
             }
         }
@@ -232,7 +232,7 @@ final class LocalWriteQueue implements TransactionLog, WriteScheduler.Queue {
         try {
             return replica.apply(request.transaction, now);
         } catch (RuntimeException | OutOfMemoryError e) {
-            request.answer.completeExceptionally(ServiceException.refusal(e));
+            request.future.completeExceptionally(ServiceException.refusal(e));
             return null;
         }
     }

@@ -377,15 +377,15 @@ public final class StandaloneService implements KeyValueService {
     }
 
     private static <T> CompletableFuture<T> work(Executor on, Work<T> work) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
+        CompletableFuture<T> future = new CompletableFuture<>();
         on.execute(() -> {
             try {
-                answer.complete(work.get());
+                future.complete(work.get());
             } catch (RuntimeException | Error e) {
-                answer.completeExceptionally(ServiceException.refusal(ServiceException.cause(e)));
+                future.completeExceptionally(ServiceException.refusal(ServiceException.cause(e)));
             }
         });
-        return answer;
+        return future;
     }
 
     /** After a failed fsync, only reopening the store reveals what is on disk. Runs on the writer thread. */

@@ -49,13 +49,13 @@ final class CallReceipt {
         if (found.bytes().length == 0) {
             throw new ServiceException(Reason.VALUE_TOO_LONG, "the script's result was not kept");
         }
-        List<byte[]> answers = new ArrayList<>();
+        List<byte[]> results = new ArrayList<>();
         for (ByteBuffer bytes = ByteBuffer.wrap(found.bytes()); bytes.hasRemaining(); ) {
-            byte[] answer = new byte[bytes.getInt()];
-            bytes.get(answer);
-            answers.add(answer);
+            byte[] result = new byte[bytes.getInt()];
+            bytes.get(result);
+            results.add(result);
         }
-        return answers;
+        return results;
     }
 
     /**
@@ -64,13 +64,13 @@ final class CallReceipt {
      * @param expires whether the calls set a TTL. Their results are then not kept, because a late "lock acquired" may
      *     no longer be true
      */
-    static void keep(long id, List<byte[]> answers, boolean expires, TransactionDraft draft) {
-        long length = answers.stream()
-                .mapToLong(answer -> Integer.BYTES + answer.length)
+    static void keep(long id, List<byte[]> results, boolean expires, TransactionDraft draft) {
+        long length = results.stream()
+                .mapToLong(result -> Integer.BYTES + result.length)
                 .sum();
         ByteBuffer bytes = ByteBuffer.allocate(expires || length > MAX_BYTES ? 0 : (int) length);
         if (bytes.hasRemaining()) {
-            answers.forEach(answer -> bytes.putInt(answer.length).put(answer));
+            results.forEach(result -> bytes.putInt(result.length).put(result));
         }
         var unused = draft.execute(List.of(
                 new Command.Put(key(id), bytes.array(), null, Command.in(RETENTION_MILLIS), Condition.NONE, false)));

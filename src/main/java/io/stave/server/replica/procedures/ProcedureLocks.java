@@ -220,10 +220,10 @@ public final class ProcedureLocks {
         } catch (RuntimeException | OutOfMemoryError e) { // otherwise the keys would stay locked
             called = CompletableFuture.failedFuture(e);
         }
-        var unused = called.whenComplete((answer, failure) -> {
+        var unused = called.whenComplete((result, failure) -> {
             lock.end();
             if (failure == null) {
-                done.complete(answer);
+                done.complete(result);
             } else {
                 done.completeExceptionally(ServiceException.cause(failure));
             }

@@ -131,10 +131,10 @@ public final class ProcedureRunner implements AutoCloseable {
         private boolean separate;
 
         /** The results of the calls that have run but are not committed yet. */
-        private final List<byte[]> answers = new ArrayList<>();
+        private final List<byte[]> results = new ArrayList<>();
 
         /** Whether the results were replayed from a receipt. */
-        private boolean isAnswered;
+        private boolean isReplayed;
 
         // The draft's counts before the first call.
         private int effectsBefore;
@@ -148,8 +148,8 @@ public final class ProcedureRunner implements AutoCloseable {
         }
 
         void begin() {
-            answers.clear();
-            isAnswered = false;
+            results.clear();
+            isReplayed = false;
             shard.locks().alone(keys, times >= ATTEMPTS_BEFORE_EXCLUSIVE, this);
         }
 
@@ -165,32 +165,32 @@ public final class ProcedureRunner implements AutoCloseable {
 
         /** Runs the next call and returns the length of its result. */
         int runOne(TransactionDraft draft) {
-            Call call = calls.get(answers.size());
-            if (answers.isEmpty() && call.id() != 0) {
+            Call call = calls.get(results.size());
+            if (results.isEmpty() && call.id() != 0) {
                 effectsBefore = draft.effects();
                 expiriesBefore = draft.expiries();
                 List<byte[]> earlier = CallReceipt.find(call.id(), draft);
                 if (earlier != null) {
-                    isAnswered = answers.addAll(earlier);
-                    return earlier.stream().mapToInt(answer -> answer.length).sum();
+                    isReplayed = results.addAll(earlier);
+                    return earlier.stream().mapToInt(result -> result.length).sum();
                 }
             }
             draft.require(call.keys());
-            byte[] answer = served.run(call.request(), draft);
-            answers.add(answer);
-            return answer.length;
+            byte[] result = served.run(call.request(), draft);
+            results.add(result);
+            return result.length;
         }
 
         /** {@return whether there is another call that may run on the same draft} */
         boolean hasNext() {
-            return !isAnswered && answers.size() < calls.size();
+            return !isReplayed && results.size() < calls.size();
         }
 
         /** Ends the run. A receipt is needed if the calls had effects, or if an earlier attempt still might. */
         void endRun(TransactionDraft draft) {
             Call first = calls.get(0);
-            if (first.id() != 0 && !isAnswered && (first.isRepeated() || draft.effects() > effectsBefore)) {
-                CallReceipt.keep(first.id(), answers, draft.expiries() > expiriesBefore, draft);
+            if (first.id() != 0 && !isReplayed && (first.isRepeated() || draft.effects() > effectsBefore)) {
+                CallReceipt.keep(first.id(), results, draft.expiries() > expiriesBefore, draft);
             }
         }
 
@@ -219,7 +219,7 @@ public final class ProcedureRunner implements AutoCloseable {
         private final long began = System.nanoTime();
         private final List<ClientCalls> all = new ArrayList<>();
         private final List<Lock> locks = new ArrayList<>();
-        private long answered;
+        private long resultBytes;
 
         CommitGroup(Shard shard) {
             this.shard = shard;
@@ -234,7 +234,7 @@ public final class ProcedureRunner implements AutoCloseable {
             TransactionDraft draft;
             try {
                 draft = shard.replica().draft(shard.now());
-                answered += first.runOne(draft);
+                resultBytes += first.runOne(draft);
             } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
                 lock.end();
                 first.done.completeExceptionally(ServiceException.refusal(e));
@@ -251,7 +251,7 @@ public final class ProcedureRunner implements AutoCloseable {
                     runFollowers(draft);
                 }
             } catch (RuntimeException | OutOfMemoryError e) { // No room for a receipt.
-                answer(ServiceException.refusal(e));
+                completeCalls(ServiceException.refusal(e));
                 return;
             }
             commit(draft);
@@ -259,7 +259,7 @@ public final class ProcedureRunner implements AutoCloseable {
 
         private boolean isFull(TransactionDraft draft) {
             return locks.size() == MAX_GROUP_CALLS
-                    || draft.bytes() + answered > MAX_GROUP_BYTES
+                    || draft.bytes() + resultBytes > MAX_GROUP_BYTES
                     || System.nanoTime() - began > MAX_GROUP_NANOS;
         }
 
@@ -267,7 +267,7 @@ public final class ProcedureRunner implements AutoCloseable {
         private void runNext(ClientCalls running, TransactionDraft draft) {
             while (running.hasNext() && !isFull(draft)) {
                 Lock lock = shard.locks()
-                        .join(running.calls.get(running.answers.size()).keys(), locks.get(locks.size() - 1));
+                        .join(running.calls.get(running.results.size()).keys(), locks.get(locks.size() - 1));
                 if (lock == null) {
                     return;
                 }
@@ -281,7 +281,7 @@ public final class ProcedureRunner implements AutoCloseable {
         private boolean runHurried(ClientCalls running, TransactionDraft draft) {
             draft.next();
             try {
-                answered += running.runOne(draft);
+                resultBytes += running.runOne(draft);
                 return true;
             } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
                 draft.clear(); // it will be rerun as the first call of another group
@@ -317,7 +317,7 @@ public final class ProcedureRunner implements AutoCloseable {
                 return;
             }
             if (System.nanoTime() - began > TIMEOUT_NANOS) { // The calls may have been retried long ago.
-                answer(busy("this node was stalled"));
+                completeCalls(busy("this node was stalled"));
                 return;
             }
             CompletableFuture<Outcome> applied;
@@ -354,15 +354,15 @@ public final class ProcedureRunner implements AutoCloseable {
                     draft.runAfterwards();
                 }
             } finally {
-                answer(failure);
+                completeCalls(failure);
             }
         }
 
-        private void answer(@Nullable Throwable failure) {
+        private void completeCalls(@Nullable Throwable failure) {
             locks.forEach(Lock::end);
             for (ClientCalls running : all) {
                 if (failure == null) {
-                    running.done.complete(List.copyOf(running.answers));
+                    running.done.complete(List.copyOf(running.results));
                 } else {
                     running.done.completeExceptionally(ServiceException.cause(failure));
                 }

@@ -38,9 +38,9 @@ class FeatureVersionPlannerTest {
 
     @Test
     void nodeWithOlderFeatureVersionCannotJoin() {
-        FeatureVersions forms = new FeatureVersions();
-        forms.agreed(FeatureVersions.LATEST);
-        assertDoesNotThrow(() -> FeatureVersionPlanner.check(forms, FeatureVersions.LATEST));
-        assertThrows(ServiceException.class, () -> FeatureVersionPlanner.check(forms, FeatureVersions.FIRST));
+        FeatureVersions featureVersions = new FeatureVersions();
+        featureVersions.agreed(FeatureVersions.LATEST);
+        assertDoesNotThrow(() -> FeatureVersionPlanner.check(featureVersions, FeatureVersions.LATEST));
+        assertThrows(ServiceException.class, () -> FeatureVersionPlanner.check(featureVersions, FeatureVersions.FIRST));
     }
 }

@@ -64,11 +64,11 @@ class ShardPlannerTest {
         ClusterModel cluster = new ClusterModel(3);
         cluster.map = cluster.map.withMinShards(1).beginSplit(1, 0);
         cluster.tick();
-        for (int forms : new int[] {FeatureVersions.FIRST, FeatureVersions.INHERITANCE}) {
-            cluster.featureVersion = forms;
+        for (int version : new int[] {FeatureVersions.FIRST, FeatureVersions.INHERITANCE}) {
+            cluster.featureVersion = version;
             assertTrue(planner.next(cluster.state()) instanceof ShardStep.Sequence both
                     && both.first() instanceof ShardStep.Split split
-                    && split.inherits() == (forms == FeatureVersions.INHERITANCE));
+                    && split.inherits() == (version == FeatureVersions.INHERITANCE));
         }
     }
 
@@ -168,7 +168,7 @@ class ShardPlannerTest {
             Step step = planners.next(cluster.state());
             assertTrue(step == null || step instanceof ShardStep.CreateReplica, "" + step);
         }
-        assertTrue(planners.lasting().containsKey(ShardCondition.avoided(node(4).getEndpoint())));
+        assertTrue(planners.conditionTicks().containsKey(ShardCondition.avoided(node(4).getEndpoint())));
     }
 
     /** It may return, and its data then need not be copied. */

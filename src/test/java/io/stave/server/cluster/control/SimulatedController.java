@@ -124,9 +124,9 @@ final class SimulatedController implements ClusterOperations {
                 joinRequests.pending(),
                 regions(),
                 node.epochs,
-                home().applied.records.forms(),
+                home().applied.records.featureVersion(),
                 map(),
-                planners.lasting());
+                planners.conditionTicks());
     }
 
     /** Completes with true once a member has all writes acknowledged so far, or with false on timeout. */
@@ -332,8 +332,8 @@ final class SimulatedController implements ClusterOperations {
     }
 
     private CompletableFuture<Boolean> add(SimulatedNode joining, PeerId name) {
-        if (home().applied.records.forms() > joining.forms) {
-            joining.forms = FeatureVersions.LATEST; // The operator upgrades the node, as advised.
+        if (home().applied.records.featureVersion() > joining.featureVersion) {
+            joining.featureVersion = FeatureVersions.LATEST; // The operator upgrades the node, as advised.
             return node.failed("an older release cannot join");
         }
         PeerId before = all().stream()
@@ -360,11 +360,11 @@ final class SimulatedController implements ClusterOperations {
         PeerId replaced = joining.replaced;
         return replaced != null && all().contains(replaced) && map().isSharded()
                 ? joinRequests
-                        .admit(name, new Joining(joining.region, null, joining.forms))
+                        .admit(name, new Joining(joining.region, null, joining.featureVersion))
                         .thenCompose(in -> in
                                 ? leave(replaced).thenApply(begun -> true)
                                 : CompletableFuture.completedFuture(false))
-                : joinRequests.admit(name, new Joining(joining.region, replaced, joining.forms));
+                : joinRequests.admit(name, new Joining(joining.region, replaced, joining.featureVersion));
     }
 
     /** Whether a node is a member, according to a leader that has applied all committed entries. */

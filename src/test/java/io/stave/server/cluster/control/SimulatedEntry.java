@@ -58,7 +58,7 @@ final class SimulatedEntry {
         private final Map<NamespacedKey, Value> all;
         private @Nullable Regions regions;
         private @Nullable ShardMap map;
-        private @Nullable List<ChildShard> offspring;
+        private @Nullable List<ChildShard> children;
 
         Records(Map<NamespacedKey, Value> all) {
             this.all = all;
@@ -80,7 +80,7 @@ final class SimulatedEntry {
             return map;
         }
 
-        int forms() {
+        int featureVersion() {
             return FeatureVersionPlanner.read(all::get);
         }
 
@@ -89,8 +89,8 @@ final class SimulatedEntry {
         }
 
         /** The child shards still to be created from this group's data. */
-        List<ChildShard> offspring() {
-            if (offspring == null) {
+        List<ChildShard> children() {
+            if (children == null) {
                 byte[] prefix = NamespacedKey.clusterRecord(ChildShard.PREFIX).stored();
                 List<ChildShard> found = new ArrayList<>();
                 all.forEach((key, record) -> {
@@ -101,9 +101,9 @@ final class SimulatedEntry {
                     }
                 });
                 found.sort((one, other) -> Integer.compare(one.group(), other.group()));
-                offspring = List.copyOf(found);
+                children = List.copyOf(found);
             }
-            return offspring;
+            return children;
         }
     }
 

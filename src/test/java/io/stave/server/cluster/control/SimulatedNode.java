@@ -42,7 +42,7 @@ final class SimulatedNode {
     String region = "";
     String zone = "";
     int weight = 1;
-    int forms = FeatureVersions.LATEST;
+    int featureVersion = FeatureVersions.LATEST;
     boolean isShortOfSpace;
 
     // Persistent state.
@@ -429,7 +429,7 @@ final class SimulatedNode {
         if (parent.applied == null || parent.stopped) {
             return;
         }
-        for (ChildShard made : parent.applied.records.offspring()) {
+        for (ChildShard made : parent.applied.records.children()) {
             SimulatedEntry first = simulation.firstEntryOf(made);
             if (first.members.all().contains(parent.name) && !everHosted.contains(made.group())) {
                 boolean isLate = simulation.now() - made.time() > LATE_MILLIS;

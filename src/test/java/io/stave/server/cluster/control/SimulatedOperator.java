@@ -171,8 +171,8 @@ final class SimulatedOperator {
 
     /** Restarts all nodes with the new release. */
     boolean upgrade() {
-        restartNext(node -> node.forms < FeatureVersions.LATEST);
-        return status().records.forms() == FeatureVersions.LATEST;
+        restartNext(node -> node.featureVersion < FeatureVersions.LATEST);
+        return status().records.featureVersion() == FeatureVersions.LATEST;
     }
 
     /** Restarts each node once. */
@@ -215,7 +215,7 @@ final class SimulatedOperator {
         if (node.leadsAny()) {
             clients.expectOutage();
         }
-        node.forms = FeatureVersions.LATEST;
+        node.featureVersion = FeatureVersions.LATEST;
         restarted.add(node);
         simulation.after(RESTART_MILLIS, () -> {
             node.start();

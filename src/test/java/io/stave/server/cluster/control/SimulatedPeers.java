@@ -178,6 +178,6 @@ final class SimulatedPeers {
                 states(),
                 true,
                 0,
-                node.forms);
+                node.featureVersion);
     }
 }

@@ -142,7 +142,7 @@ enum SimulatedProcedure {
         for (int i = 0; i < near + far; i++) {
             SimulatedNode node = operator.newNode();
             node.region = far == 0 ? "" : i < near ? NEAR : FAR;
-            node.forms = this == UPGRADE ? FeatureVersions.FIRST : FeatureVersions.LATEST;
+            node.featureVersion = this == UPGRADE ? FeatureVersions.FIRST : FeatureVersions.LATEST;
         }
         return operator.nodes();
     }

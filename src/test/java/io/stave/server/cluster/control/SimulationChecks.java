@@ -129,13 +129,13 @@ final class SimulationChecks {
     }
 
     private void recordChildShards(int group, SimulatedEntry now) {
-        now.records.offspring().forEach(made -> parents.putIfAbsent(made.group(), group));
+        now.records.children().forEach(made -> parents.putIfAbsent(made.group(), group));
     }
 
     /** Called when a replica is created from its parent's data. */
-    void made(SimulatedReplica replica, ChildShard offspring) {
+    void made(SimulatedReplica replica, ChildShard children) {
         if (replica.last != null && !isOld(replica)) {
-            acknowledged.putIfAbsent(offspring.group(), replica.last);
+            acknowledged.putIfAbsent(children.group(), replica.last);
         }
     }
 
@@ -147,7 +147,7 @@ final class SimulationChecks {
         List<Slots> owned = new ArrayList<>();
         acknowledged.forEach((group, entry) -> {
             owned.add(entry.records.slots());
-            entry.records.offspring().stream()
+            entry.records.children().stream()
                     .filter(made -> !acknowledged.containsKey(made.group()))
                     .forEach(made -> owned.add(made.slots()));
         });
@@ -205,7 +205,7 @@ final class SimulationChecks {
         }
         for (PeerId member : now.members.all()) {
             SimulatedNode node = simulation.nodes.get(member.getEndpoint());
-            if (node.name.equals(member) && node.forms < now.records.forms()) {
+            if (node.name.equals(member) && node.featureVersion < now.records.featureVersion()) {
                 fail(node + " does not support the cluster's feature version");
             }
         }
@@ -311,7 +311,7 @@ final class SimulationChecks {
         return from != null
                 && from.last != null
                 && (acknowledged.get(parent).members.all().contains(voter)
-                        || from.applied.records.offspring().stream().anyMatch(made -> made.group() == group));
+                        || from.applied.records.children().stream().anyMatch(made -> made.group() == group));
     }
 
     /** Whether all groups keep their data if a node loses its replica of one group, or all its replicas. */
@@ -356,7 +356,7 @@ final class SimulationChecks {
     private boolean canBeCreated(int group) {
         int parent = parents.get(group);
         SimulatedEntry last = acknowledged.get(parent);
-        ChildShard made = last.records.offspring().stream()
+        ChildShard made = last.records.children().stream()
                 .filter(one -> one.group() == group)
                 .findFirst()
                 .orElse(null);

@@ -51,13 +51,13 @@ final class SimulationGoal {
         if (!regions.changing().isEmpty()) {
             return regions.changing() + " is still changing its role";
         }
-        int forms = simulation.nodes.values().stream()
+        int featureVersion = simulation.nodes.values().stream()
                 .filter(node -> members.all().contains(node.name))
-                .mapToInt(node -> node.forms)
+                .mapToInt(node -> node.featureVersion)
                 .min()
                 .orElseThrow();
-        if (leader.applied.records.forms() != forms) {
-            return "the feature version was not raised: " + leader.applied.records.forms();
+        if (leader.applied.records.featureVersion() != featureVersion) {
+            return "the feature version was not raised: " + leader.applied.records.featureVersion();
         }
         ShardMap map = leader.applied.records.map();
         return map.isSharded() ? missing(simulation, map, members, regions) : "";

@@ -151,7 +151,7 @@ record SimulationSchedule(long seed, List<Event> events) {
             int old = random.nextInt(4) == 0 ? 1 + Math.floorMod(seed, count) : 0; // An upgrade may be in progress.
             for (int i = 0; i < count; i++) {
                 SimulatedNode node = newNode(hasRegions, hasZones);
-                node.forms = i < old ? FeatureVersions.FIRST : FeatureVersions.LATEST;
+                node.featureVersion = i < old ? FeatureVersions.FIRST : FeatureVersions.LATEST;
             }
             simulation.bootstrap(nodes);
             simulation.after(500, this::write);
@@ -184,7 +184,7 @@ record SimulationSchedule(long seed, List<Event> events) {
         /** The new node runs the same release, which the cluster may be about to stop supporting. */
         private SimulatedNode newNodeLike(SimulatedNode other) {
             SimulatedNode node = newNode(!other.region.isEmpty(), !other.zone.isEmpty());
-            node.forms = other.forms;
+            node.featureVersion = other.featureVersion;
             return node;
         }
 
@@ -290,7 +290,7 @@ record SimulationSchedule(long seed, List<Event> events) {
                 case LOSE_MAJORITY -> loseMajority();
                 case UPGRADE -> {
                     node.stop();
-                    node.forms = FeatureVersions.LATEST;
+                    node.featureVersion = FeatureVersions.LATEST;
                     simulation.after(event.millis, () -> start(node));
                 }
                 case HEAVY_WRITES -> {

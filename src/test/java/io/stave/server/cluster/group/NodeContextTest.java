@@ -20,9 +20,9 @@ class NodeContextTest {
         Options options = node.withCompression(Options.defaults());
         assertEquals(Compression.ZSTD, options.compression());
 
-        node.forms().agreed(FeatureVersions.COMPRESSION - 1);
+        node.featureVersions().agreed(FeatureVersions.COMPRESSION - 1);
         assertFalse(options.compressionReady().getAsBoolean());
-        node.forms().agreed(FeatureVersions.COMPRESSION);
+        node.featureVersions().agreed(FeatureVersions.COMPRESSION);
         assertTrue(options.compressionReady().getAsBoolean());
     }
 }

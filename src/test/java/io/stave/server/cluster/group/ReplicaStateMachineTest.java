@@ -34,7 +34,7 @@ class ReplicaStateMachineTest {
 
     private final Proposal proposal = new Proposal(new TransferThrottle(System::nanoTime));
     private Replica replica;
-    private ReplicaStateMachine machine;
+    private ReplicaStateMachine stateMachine;
 
     /** The number of entries that JRaft was told to treat as not applied. */
     private long rolledBack;
@@ -44,7 +44,7 @@ class ReplicaStateMachineTest {
         NodeContext node = NodeContext.of(directory, Runnable::run, NodeHost.of(directory), Map.of(), "");
         PeerId self = new PeerId("127.0.0.1", 1);
         replica = new Replica(directory.resolve("data"), unused -> new CompletableFuture<>(), Runnable::run);
-        machine = new ReplicaStateMachine(
+        stateMachine = new ReplicaStateMachine(
                 GroupContext.of(GroupContext.HOME, directory, self, node, () -> {}), replica, () -> 0);
     }
 
@@ -56,7 +56,7 @@ class ReplicaStateMachineTest {
     /** Applies entries starting at the first index, all with the same waiting proposal. */
     private void apply(byte[]... entries) {
         int[] next = {0};
-        machine.onApply((Iterator) Proxy.newProxyInstance(
+        stateMachine.onApply((Iterator) Proxy.newProxyInstance(
                 Iterator.class.getClassLoader(),
                 new Class<?>[] {Iterator.class},
                 (proxy, method, given) -> switch (method.getName()) {
@@ -88,6 +88,6 @@ class ReplicaStateMachineTest {
         assertEquals(2, rolledBack);
         assertEquals(0, replica.applied());
         assertFalse(proposal.result().isDone());
-        assertTrue(machine.failure().contains("cannot apply the Raft log"), machine.failure());
+        assertTrue(stateMachine.failure().contains("cannot apply the Raft log"), stateMachine.failure());
     }
 }

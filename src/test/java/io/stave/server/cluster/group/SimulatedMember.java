@@ -40,7 +40,7 @@ public final class SimulatedMember {
                 new FeatureVersions(),
                 new ProcedureRunner(),
                 new KeyEventSource());
-        node.forms().agreed(FeatureVersions.LATEST);
+        node.featureVersions().agreed(FeatureVersions.LATEST);
         node.handOffs().setSupported(true);
         return node;
     }

@@ -59,7 +59,7 @@ abstract class TestLeader {
                 (proxy, method, arguments) ->
                         method.getName().equals("nanos") ? nanos : method.invoke(real, arguments));
         NodeContext node = NodeContext.of(directory, Runnable::run, host, Map.of(), "");
-        node.forms().agreed(FeatureVersions.LATEST);
+        node.featureVersions().agreed(FeatureVersions.LATEST);
         context = GroupContext.of(GroupContext.HOME, directory, new PeerId("127.0.0.1", 1), node, () -> {});
         replica = new Replica(directory.resolve("data"), unused -> new CompletableFuture<>(), Runnable::run);
         appender = new Appender(context, replica, raftNode, new ReadIndex(raftNode));

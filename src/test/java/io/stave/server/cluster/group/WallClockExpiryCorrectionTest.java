@@ -89,7 +89,7 @@ class WallClockExpiryCorrectionTest extends TestLeader {
     /** This node started with a long-idle log. A leader on the first release would jump to the wall clock at once. */
     @Test
     void entriesUseWallClockTimeWhileOldReleaseNodesAreMembers() {
-        context.node().forms().agreed(FeatureVersions.FIRST);
+        context.node().featureVersions().agreed(FeatureVersions.FIRST);
         expireAt(Value.NEVER);
         assertTrue(log.isEmpty(), "the local clock alone may be wrong");
 
@@ -104,7 +104,7 @@ class WallClockExpiryCorrectionTest extends TestLeader {
         setWallClockOffset(HOUR);
         applyAll();
         long before = replica.time();
-        context.node().forms().agreed(FeatureVersions.FIRST);
+        context.node().featureVersions().agreed(FeatureVersions.FIRST);
         long unused = syncClusterClock();
         expireAt(Value.NEVER);
         applyAll();

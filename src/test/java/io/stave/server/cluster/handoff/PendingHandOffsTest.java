@@ -192,9 +192,9 @@ class PendingHandOffsTest {
     /** Such a node may receive a copy, lead the group or apply the entry. */
     @Test
     void hintedHandOffOmitsTheVersionWhileOldReleaseNodesAreMembers() {
-        node.forms().agreed(FeatureVersions.KNOWN_VERSIONS - 1);
+        node.featureVersions().agreed(FeatureVersions.KNOWN_VERSIONS - 1);
         assertEquals(HandOff.NO_VERSION, acceptWhileIsolated().known());
-        node.forms().agreed(FeatureVersions.KNOWN_VERSIONS);
+        node.featureVersions().agreed(FeatureVersions.KNOWN_VERSIONS);
         assertEquals(shard.replica().state().version(), acceptWhileIsolated().known());
     }
 

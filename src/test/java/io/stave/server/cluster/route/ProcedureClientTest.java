@@ -48,7 +48,7 @@ class ProcedureClientTest extends TestNodes {
         until(() -> nodes.get(0).health().ready());
         // Agreeing on feature versions is a write that listeners see. Until then, receipts expire by the wall clock,
         // which log time is ahead of after a test has paused the process.
-        until(() -> home.context().node().forms().has(FeatureVersions.LATEST));
+        until(() -> home.context().node().featureVersions().has(FeatureVersions.LATEST));
     }
 
     private Deadline deadline() {

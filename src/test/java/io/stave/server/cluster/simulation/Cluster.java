@@ -323,7 +323,7 @@ final class Cluster {
         map = map.withMinShards(MAX_GROUPS).beginSplit(parent.number(), given.from());
         saveMap(
                 node,
-                () -> change(node, parent.number(), new Command.Divide(made, given, names), () -> {
+                () -> change(node, parent.number(), new Command.SplitShard(made, given, names), () -> {
                     map = map.finishSplit(parent.number(), members(made), List.of());
                     saveMap(node, () -> forget(parent.number(), made));
                 }));

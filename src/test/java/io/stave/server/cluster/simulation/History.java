@@ -10,8 +10,8 @@ import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Add;
 import io.stave.server.service.Command.Copy;
-import io.stave.server.service.Command.Divide;
 import io.stave.server.service.Command.Put;
+import io.stave.server.service.Command.SplitShard;
 import io.stave.server.service.HandOff;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException.Reason;
@@ -163,7 +163,7 @@ final class History {
             note(entry.group, entry.index, command.key(), replica);
             if (command instanceof Copy copy) {
                 note(entry.group, entry.index, copy.to(), replica);
-            } else if (command instanceof Divide) {
+            } else if (command instanceof SplitShard) {
                 List.copyOf(entry.group.states.keySet()).forEach(key -> note(entry.group, entry.index, key, replica));
             } else if (command instanceof Add && entry.isDone()) {
                 boolean unused = additions

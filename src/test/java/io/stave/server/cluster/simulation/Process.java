@@ -218,7 +218,7 @@ final class Process {
 
     /** Creates this node's replicas of a local parent's child shards. */
     private void createChildReplicas(int parent) {
-        for (ChildShard made : replica(parent).offspring()) {
+        for (ChildShard made : replica(parent).children()) {
             int number = made.group();
             if (!made.members().contains(place.toString()) || simulatedHost.files.containsKey(number)) {
                 continue;

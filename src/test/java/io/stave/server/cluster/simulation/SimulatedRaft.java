@@ -62,7 +62,7 @@ final class SimulatedRaft extends NodeImpl {
     private final ArrayDeque<Runnable> work = new ArrayDeque<>();
     private final TreeMap<Long, List<Runnable>> readers = new TreeMap<>();
     private final Set<PeerId> votes = new HashSet<>();
-    private @Nullable ReplicaStateMachine machine;
+    private @Nullable ReplicaStateMachine stateMachine;
     private State role = State.STATE_FOLLOWER;
     private @Nullable PeerId leader;
     private long heard;
@@ -100,7 +100,7 @@ final class SimulatedRaft extends NodeImpl {
 
     /** Starts from the last snapshot, as JRaft does. */
     void start(ReplicaStateMachine applying) {
-        machine = applying;
+        stateMachine = applying;
         committed = storage.base();
         applied = committed;
         Snapshot snapshot = storage.snapshot;
@@ -109,8 +109,8 @@ final class SimulatedRaft extends NodeImpl {
         tick();
     }
 
-    private ReplicaStateMachine machine() {
-        return Objects.requireNonNull(machine);
+    private ReplicaStateMachine stateMachine() {
+        return Objects.requireNonNull(stateMachine);
     }
 
     private int majority() {
@@ -198,7 +198,7 @@ final class SimulatedRaft extends NodeImpl {
         });
         append(null, status -> {
             if (status.isOk()) {
-                machine().onLeaderStart(term);
+                stateMachine().onLeaderStart(term);
             }
         });
     }
@@ -210,7 +210,7 @@ final class SimulatedRaft extends NodeImpl {
             host.after(
                     host.delay(),
                     () -> lost.forEach(one -> one.run(new Status(RaftError.EPERM, "Leader stepped down"))));
-            work(() -> machine().onLeaderStop(new Status(RaftError.EPERM, why)));
+            work(() -> stateMachine().onLeaderStop(new Status(RaftError.EPERM, why)));
         }
         role = State.STATE_FOLLOWER;
         if (term > storage.term) {
@@ -229,10 +229,10 @@ final class SimulatedRaft extends NodeImpl {
         long term = storage.term;
         leader = next;
         if (before != null) {
-            work(() -> machine().onStopFollowing(new LeaderChangeContext(host.name(before), term, Status.OK())));
+            work(() -> stateMachine().onStopFollowing(new LeaderChangeContext(host.name(before), term, Status.OK())));
         }
         if (next != null) {
-            work(() -> machine().onStartFollowing(new LeaderChangeContext(host.name(next), term, Status.OK())));
+            work(() -> stateMachine().onStartFollowing(new LeaderChangeContext(host.name(next), term, Status.OK())));
         }
     }
 
@@ -355,7 +355,8 @@ final class SimulatedRaft extends NodeImpl {
             work(() -> {
                 applied = Math.max(applied, index);
                 try {
-                    SimulatedMember.installSnapshot(machine(), snapshot.last(), () -> host.exchange(snapshot.data()));
+                    SimulatedMember.installSnapshot(
+                            stateMachine(), snapshot.last(), () -> host.exchange(snapshot.data()));
                     host.applied(applied);
                 } catch (StaveException | UncheckedIOException e) {
                     fail();
@@ -460,8 +461,8 @@ final class SimulatedRaft extends NodeImpl {
                 to++;
             }
             AppliedEntries entries = new AppliedEntries(from, to, storage::entry, proposals::remove);
-            machine().onApply(entries);
-            if (!entries.areApplied(host.hasFailed(), SimulatedMember.failure(machine()))) {
+            stateMachine().onApply(entries);
+            if (!entries.areApplied(host.hasFailed(), SimulatedMember.failure(stateMachine()))) {
                 fail();
                 return;
             }
