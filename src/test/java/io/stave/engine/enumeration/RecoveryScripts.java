@@ -87,7 +87,7 @@ final class RecoveryScripts {
         MergeScripts.all(script);
         script.put(1, 60);
         script.delete(2);
-        script.crashInMerge(27, CrashState.everything());
+        script.killInMerge();
         continueWriting(script);
     }
 

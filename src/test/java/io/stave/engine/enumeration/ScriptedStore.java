@@ -195,11 +195,13 @@ final class ScriptedStore {
         restartRecording(left);
     }
 
-    /** Starts a merge and simulates a power failure after the given number of operations. */
-    void crashInMerge(int operations, CrashState state) throws IOException {
-        directory.dieAt(directory.operations() + operations);
-        assertThrows(StaveException.class, () -> store().merge());
-        crash(state);
+    /** Starts a merge and simulates a kill just before it commits. */
+    void killInMerge() throws IOException {
+        store().merge();
+        SimulatedDirectory left = directory.replay().killBeforeLastManifest();
+        directory.crash(CrashState.everything());
+        abandon();
+        restartRecording(left);
     }
 
     /** Deletes or damages the hint of the oldest segment of the closed store. */

@@ -7,8 +7,6 @@ import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.io.CrashState;
-import io.stave.engine.io.Operation;
-import io.stave.engine.io.Replay;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.History;
 import io.stave.engine.model.Keys;
@@ -87,15 +85,6 @@ record FaultImage(SimulatedDirectory files, Map<Integer, ModelValue> contents, l
         contents.put(key, new ModelValue(version, value, expiry));
     }
 
-    private static int lastManifestRename(SimulatedDirectory directory) {
-        return directory.log().stream()
-                .filter(operation -> operation.kind() == Operation.Kind.RENAME
-                        && operation.target().equals("MANIFEST"))
-                .mapToInt(Operation::index)
-                .max()
-                .orElseThrow();
-    }
-
     private static SimulatedDirectory left(SimulatedDirectory directory, Stave store, Kind kind) throws IOException {
         if (kind == Kind.TORN) {
             store.put(Keys.key(9), Keys.value(99, 700), WriteOptions.defaults().durability(Durability.OS));
@@ -103,9 +92,7 @@ record FaultImage(SimulatedDirectory files, Map<Integer, ModelValue> contents, l
         }
         if (kind == Kind.IN_MERGE) {
             store.merge();
-            Replay replay = directory.replay();
-            replay.to(lastManifestRename(directory));
-            return replay.afterCrash(CrashState.everything());
+            return directory.replay().killBeforeLastManifest();
         }
         store.close();
         if (kind == Kind.WITHOUT_HINTS) {

@@ -59,6 +59,17 @@ public final class Replay {
         return List.copyOf(disk.unsynced());
     }
 
+    /** Returns the directory after a kill just before the last MANIFEST was installed. */
+    public SimulatedDirectory killBeforeLastManifest() {
+        to(history.stream()
+                .filter(operation -> operation.kind() == Operation.Kind.RENAME
+                        && operation.target().equals("MANIFEST"))
+                .mapToInt(Operation::index)
+                .max()
+                .orElseThrow());
+        return afterCrash(CrashState.everything());
+    }
+
     /** Returns the directory after a crash at this point. */
     public SimulatedDirectory afterCrash(CrashState state) {
         SimulatedDirectory after = new SimulatedDirectory(disk.after(state));

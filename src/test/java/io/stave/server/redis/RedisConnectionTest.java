@@ -230,7 +230,7 @@ class RedisConnectionTest {
             assertEquals("+OK", client.call("AUTH", reader));
             client.assertReplies("""
                     GET a => nil
-                    SET a 1 => -NOPERM the token 'reader' may read, but this requires write
+                    SET a 1 => -NOPERM the token 'reader' has read permission, but this requires write
                     CLIENT LIST => -NOPERM*
                     MULTI => +OK
                     SET a 1 => -NOPERM*
