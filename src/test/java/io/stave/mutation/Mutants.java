@@ -27,8 +27,8 @@ import java.util.List;
  * <p>Outside the code, lines that start with {@code #} are comments. Mutants without {@code tried} are run before a
  * release. A further {@code in}, {@code replace} and {@code with} edit a second file.
  *
- * <p>The list of {@link SeededBugs} has the same format, with {@code breaks} naming a guarantee. There,
- * {@code detected by} names only simulations, because the full cluster tests are expected to find these bugs.
+ * <p>The list of {@link SeededBugs} has the same format, with {@code breaks} naming a guarantee. There, {@code detected
+ * by} names only simulations, because the full cluster tests are expected to find these bugs.
  */
 final class Mutants {
 
