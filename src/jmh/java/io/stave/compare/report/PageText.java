@@ -105,7 +105,9 @@ final class PageText {
     }
 
     static String links() {
-        return paragraph("[RESULTS.md](performance/RESULTS.md) has the other results, the method and each store's"
+        return paragraph("Latency counts from when an operation was due. Hundreds of milliseconds mean that a store did"
+                        + " not sustain the rates and built up a backlog, not that a call took that long.")
+                + paragraph("[RESULTS.md](performance/RESULTS.md) has the other results, the method and each store's"
                         + " settings. [Servers](performance/SERVERS.md) and [restarts](performance/RESTART.md) are"
                         + " measured separately.")
                 + paragraph(
