@@ -299,7 +299,7 @@ public final class BackgroundMerge {
         if (plan.isEmpty()) {
             return untilNextExclusionEnds();
         }
-        // An extra thread fills the gaps in which the others wait for the disk or have run out of inputs.
+        // An extra thread fills the gaps in which a thread waits for the disk or has run out of inputs.
         lastThreads = threads == 1 ? 1 : Math.min(MAX_THREADS, threads + 1);
         stalledAtLastRound = controller.totalNanos();
         MergeCounters unused = round(plan, lastThreads);
