@@ -299,10 +299,9 @@ public final class BackgroundMerge {
         if (plan.isEmpty()) {
             return untilNextExclusionEnds();
         }
-        // An extra thread fills the gaps in which a thread waits for the disk or has run out of inputs.
-        lastThreads = threads == 1 ? 1 : Math.min(MAX_THREADS, threads + 1);
+        lastThreads = threads;
         stalledAtLastRound = controller.totalNanos();
-        MergeCounters unused = round(plan, lastThreads);
+        MergeCounters unused = round(plan, threads);
         return 0;
     }
 
