@@ -21,13 +21,18 @@ public final class PieceWriter {
         this.offset = offset;
     }
 
+    /** The file offset of the next appended byte. */
+    public long position() {
+        return offset + piece.position();
+    }
+
     /** Appends the remaining bytes of {@code source}. */
     public void append(ByteBuffer source) throws IOException {
         while (source.hasRemaining()) {
-            int count = PageCache.next(offset + piece.position(), source.remaining());
+            int count = PageCache.next(position(), source.remaining());
             piece.put(piece.position(), source, source.position(), count).position(piece.position() + count);
             source.position(source.position() + count);
-            if ((offset + piece.position()) % PageCache.PIECE == 0) {
+            if (position() % PageCache.PIECE == 0) {
                 flush();
             }
         }

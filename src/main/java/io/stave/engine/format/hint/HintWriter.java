@@ -37,7 +37,6 @@ public final class HintWriter implements Closeable {
     private final HintIndex.Builder index = new HintIndex.Builder();
     private ByteBuffer block = ByteBuffer.allocate(HintFormat.TARGET_BLOCK).order(ByteOrder.LITTLE_ENDIAN);
 
-    private long offset = FileHeader.LENGTH;
     private int payload;
     private int blockEntries;
     private int entries;
@@ -157,7 +156,7 @@ public final class HintWriter implements Closeable {
         ByteBuffer words = filter.words();
         ByteBuffer checksum = ByteBuffer.allocate(HintFormat.CHECKSUM_LENGTH).order(ByteOrder.LITTLE_ENDIAN);
         long seed = HintFormat.filterSeed(storeId, segmentId);
-        checksum.putInt(0, HintFormat.checksum(words, 0, words.limit()) ^ ChecksumMask.at(seed, offset));
+        checksum.putInt(0, HintFormat.checksum(words, 0, words.limit()) ^ ChecksumMask.at(seed, output.position()));
         output.append(words);
         output.append(checksum);
         output.flush();
@@ -182,13 +181,13 @@ public final class HintWriter implements Closeable {
             HintCursor entry = sorter.entry(i);
             if (payload == 0) {
                 int keyLength = i == 0 ? entry.keyLength() : sorter.separator(i);
-                index.block(offset, entry.buffer(), entry.keyPosition(), keyLength);
+                index.block(output.position(), entry.buffer(), entry.keyPosition(), keyLength);
             }
             append(entry, length);
         }
         HintCursor last = sorter.entry(sorter.count() - 1);
         writeBlock();
-        index.endRun(offset, last.buffer(), last.keyPosition(), last.keyLength());
+        index.endRun(output.position(), last.buffer(), last.keyPosition(), last.keyLength());
         sorter.clear();
     }
 
@@ -214,19 +213,17 @@ public final class HintWriter implements Closeable {
         ByteBuffer bytes = index.finish();
         int covered = bytes.limit() - HintFormat.CHECKSUM_LENGTH;
         long seed = HintFormat.indexSeed(storeId, segmentId);
-        bytes.putInt(covered, HintFormat.checksum(bytes, 0, covered) ^ ChecksumMask.at(seed, offset));
+        bytes.putInt(covered, HintFormat.checksum(bytes, 0, covered) ^ ChecksumMask.at(seed, output.position()));
         output.append(bytes);
-        offset += covered + HintFormat.CHECKSUM_LENGTH;
     }
 
     private void writeBlock() throws IOException {
         int covered = HintFormat.BLOCK_HEADER_LENGTH + payload;
         HintFormat.putBlockHeader(block, 0, payload, blockEntries);
-        block.putInt(covered, HintFormat.checksum(block, 0, covered) ^ ChecksumMask.at(blockSeed, offset));
+        block.putInt(covered, HintFormat.checksum(block, 0, covered) ^ ChecksumMask.at(blockSeed, output.position()));
         int length = covered + HintFormat.CHECKSUM_LENGTH;
         output.append(block.position(0).limit(length));
         block.clear();
-        offset += length;
         payload = 0;
         blockEntries = 0;
     }
