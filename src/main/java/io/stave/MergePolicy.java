@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
  * merge rate. A group of writes is delayed by at most half a second, and at most 16 times as long as merges recently
  * took for the same number of bytes. A group of only deletes is never delayed. There is no throttling below 4 MiB of
  * dead bytes (or {@link #deadBytes()}, if lower), or when a merge could not help: outside the {@linkplain #within merge
- * window}, under the manual policy, or with nothing to reclaim. A nearly full disk also throttles writers.
- * {@link Stats#backPressure()} reports the delays.
+ * window}, under the manual policy, or with nothing to reclaim. A nearly full disk also throttles writers. After
+ * writers were throttled, the next round starts 1/12 below the threshold. {@link Stats#backPressure()} reports the
+ * delays.
  *
  * @see Options#mergePolicy(MergePolicy)
  * @since 0.1

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 record MergeContext(
         WriteContext store,
         KeydirUpdater keydirUpdater,
+        Writeback writeback,
         long now,
         long keepBehind,
         @Nullable Dictionary dictionary,

@@ -123,9 +123,10 @@ final class MergeJob {
      * Copies the surviving records. After a failure the outputs are unusable, because tombstones may have been dropped
      * on the assumption that all inputs would be deleted.
      *
+     * @param diskIdle run by each thread that has synced its outputs and turns to their hints
      * @throws UnmergeableSegmentException if an input must be excluded
      */
-    void copy() throws IOException {
+    void copy(Runnable diskIdle) throws IOException {
         int before;
         do {
             startOver();
@@ -134,10 +135,13 @@ final class MergeJob {
             workers.get(0)
                     .collectTombstones(inputs.stream().filter(shown::contains).toList());
             tombstones.evaluate();
-            onThreads(MergeWorker::copy);
+            onThreads(worker -> {
+                worker.copy();
+                diskIdle.run();
+                worker.writeHints();
+            });
             // Start over if another input turned out to have tombstones: hints omit superseded ones.
         } while (shown.size() > before);
-        onThreads(MergeWorker::finish);
     }
 
     private void onThreads(Parallel.Task<MergeWorker> task) throws IOException {

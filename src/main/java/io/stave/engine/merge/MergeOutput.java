@@ -1,27 +1,35 @@
 package io.stave.engine.merge;
 
 import io.stave.engine.disk.DiskSpace;
-import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintBuffer;
 import io.stave.engine.format.hint.HintWriter;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
-import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.io.StoreId;
+import io.stave.engine.io.WritableFile;
+import io.stave.engine.log.WriteContext;
 import io.stave.engine.segments.SegmentWriter;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Writes one output segment of a merge and collects its hint entries. Not thread-safe. */
 final class MergeOutput implements Closeable {
 
+    /** The bytes written between two early fsyncs, unless the disk is slower than the merge. */
+    static final int WRITEBACK_BYTES = 8 << 20;
+
+    private final DiskSpace space;
+    private final Writeback writeback;
     private final SegmentWriter segment;
     private final HintBuffer hint;
     private long hintBytes;
     private long records;
     private boolean distinctKeys = true;
+    private long nextWriteback = WRITEBACK_BYTES;
+    private CompletableFuture<?> earlySync = Writeback.NONE;
 
     /**
      * A finished output.
@@ -35,34 +43,30 @@ final class MergeOutput implements Closeable {
      */
     record Finished(ListedSegment listed, long hintBytes, long records, boolean distinctKeys, HintBuffer hint) {}
 
-    private MergeOutput(SegmentWriter segment, HintBuffer hint) {
-        this.segment = segment;
-        this.hint = hint;
-    }
-
     /**
      * Creates the file.
      *
      * @param expected its expected length
-     * @param dictionary its dictionary, or null if it is uncompressed
      * @param hint receives the hint entries
      */
-    static MergeOutput create(
-            StoreDirectory directory,
-            StoreId storeId,
-            long id,
-            long expected,
-            @Nullable Dictionary dictionary,
-            DiskSpace space,
-            HintBuffer hint)
-            throws IOException {
-        SegmentWriter.Output output = (file, copies, position) -> {
-            int bytes = copies.remaining();
-            space.makeRoomForCopies(bytes);
-            file.write(copies, position);
-            space.round().copied(bytes);
-        };
-        return new MergeOutput(SegmentWriter.create(directory, storeId, id, expected, dictionary, output), hint);
+    MergeOutput(MergeContext context, long id, long expected, HintBuffer hint) throws IOException {
+        WriteContext store = context.store();
+        this.space = store.space();
+        this.writeback = context.writeback();
+        this.hint = hint;
+        this.segment = SegmentWriter.create(
+                store.directory(), store.manifestEditor().storeId(), id, expected, context.dictionary(), this::write);
+    }
+
+    private void write(WritableFile file, ByteBuffer copies, long position) throws IOException {
+        int bytes = copies.remaining();
+        space.makeRoomForCopies(bytes);
+        file.write(copies, position);
+        space.round().copied(bytes);
+        if (position >= nextWriteback && earlySync.isDone()) {
+            nextWriteback = position + WRITEBACK_BYTES;
+            earlySync = writeback.start(file::force);
+        }
     }
 
     long length() {
@@ -108,8 +112,10 @@ final class MergeOutput implements Closeable {
         return new Finished(segment.finish(), hintBytes, records, distinctKeys, hint);
     }
 
+    /** Waits for an early fsync, which needs the open file and whose failure must prevent the commit (I8). */
     @Override
     public void close() throws IOException {
+        earlySync.join();
         segment.close();
     }
 }

@@ -44,6 +44,12 @@ final class MergePicker {
     /** Tombstones, and segments on a full disk, qualify at 1/N of the dead ratio. */
     private static final int QUARTER = 4;
 
+    /**
+     * A round has several threads if writers were throttled during the last one. It then starts 1/N below the
+     * threshold, because writers would otherwise be throttled from its beginning to its end.
+     */
+    private static final int HEAD_START_DIVISOR = 12;
+
     private static final long SMALL = 256 << 10;
     private static final int SMALL_SHARE = 64;
 
@@ -151,7 +157,7 @@ final class MergePicker {
         long gain = inputs.stream().mapToLong(Input::gain).sum();
         double average = (double) gain / total;
         double minShare = Double.MAX_VALUE;
-        if (gain > 0 && gain >= GarbageThreshold.forMerging(policy, total, terms.few)) {
+        if (gain > 0 && gain >= threshold()) {
             minShare = average;
         }
         if (terms.pressure != DiskPressure.NONE) {
@@ -167,6 +173,11 @@ final class MergePicker {
             }
         }
         return worth >= minGain() ? wanted : List.of();
+    }
+
+    private long threshold() {
+        long threshold = GarbageThreshold.forMerging(terms.policy, total, terms.few);
+        return terms.threads > 1 ? threshold - threshold / HEAD_START_DIVISOR : threshold;
     }
 
     private long minGain() {

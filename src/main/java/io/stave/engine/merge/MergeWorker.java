@@ -93,7 +93,7 @@ final class MergeWorker {
         this.prefetcher = new KeyPrefetcher(hash, context.store().reads()::prefetch);
     }
 
-    /** The finished outputs; complete after {@link #finish}. */
+    /** The finished outputs; complete after {@link #copy}. */
     List<MergeOutput.Finished> outputs() {
         return outputs;
     }
@@ -119,7 +119,7 @@ final class MergeWorker {
     }
 
     /**
-     * Copies the surviving records of the inputs.
+     * Copies the surviving records of the inputs, and fsyncs the outputs.
      *
      * @throws UnmergeableSegmentException if an input cannot be merged
      */
@@ -127,11 +127,11 @@ final class MergeWorker {
         try (Recoder recoder = new Recoder(context.dictionary())) {
             scanAll(inputs, (input, record) -> take(input, record, recoder));
         }
+        finishOutput();
     }
 
-    /** Fsyncs the outputs and writes their hints. */
-    void finish() throws IOException {
-        finishOutput();
+    /** Writes the hints of the outputs. */
+    void writeHints() throws IOException {
         for (MergeOutput.Finished made : outputs) {
             buildHint(made);
             made.hint().close();
@@ -312,14 +312,7 @@ final class MergeWorker {
             created.add(id);
             HintBuffer hint = context.store().hints().newBuffer();
             hintBuffers.add(hint);
-            current = MergeOutput.create(
-                    context.store().directory(),
-                    context.store().manifestEditor().storeId(),
-                    id,
-                    outputLength,
-                    context.dictionary(),
-                    context.store().space(),
-                    hint);
+            current = new MergeOutput(context, id, outputLength, hint);
             output = current;
         }
         return current;

@@ -35,6 +35,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -78,6 +79,7 @@ public final class Merger {
     private final DiskSpace space;
     private final EventDispatcher events;
     private final StoreLog storeLog;
+    private final Writeback writeback;
 
     private final ReentrantLock merging = new ReentrantLock();
     private volatile boolean closed;
@@ -113,6 +115,7 @@ public final class Merger {
         this.space = store.space();
         this.events = store.events();
         this.storeLog = new StoreLog(directory.path());
+        this.writeback = new Writeback(store);
     }
 
     /** Merges the chosen segments, or all if {@code chosen} is null. */
@@ -250,6 +253,7 @@ public final class Merger {
         closed = true;
         merging.lock();
         merging.unlock();
+        writeback.close();
     }
 
     /**
@@ -271,7 +275,7 @@ public final class Merger {
             List<Segment> copies = new ArrayList<>();
             try {
                 space.round().begin(sound);
-                round.copy();
+                round.copy(threads > 1 ? this::syncLogEarly : () -> {});
                 if (!reclaims(round, sound) && !converts(sound, dictionary != null)) {
                     markEvaluated(sound);
                     sound.forEach(input -> merged.withoutGain.add(input.id()));
@@ -302,10 +306,16 @@ public final class Merger {
         }
     }
 
+    /** Shortens the commit's fsync of the log, which throttled writers would have to wait for. */
+    private void syncLogEarly() {
+        CompletableFuture<?> unused = writeback.start(log::force);
+    }
+
     private MergeJob newRound(List<Segment> sound, @Nullable Dictionary dictionary, LongConsumer moved, int threads) {
         MergeContext context = new MergeContext(
                 store,
                 keydirUpdater,
+                writeback,
                 clock.forDropping(),
                 inputs.retainAfter(),
                 dictionary,

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SegmentWriter implements Closeable {
 
-    private static final int BUFFER = 1 << 20;
+    /** Small enough to stay in the CPU cache next to the input's buffer. */
+    private static final int BUFFER = 256 << 10;
 
     private final StoreId storeId;
     private final long id;
