@@ -13,7 +13,7 @@ import java.util.List;
 public final class Bench {
     private static final String USAGE = """
             ./bench quick                     five minutes: fewer keys, peers and workloads, one round
-            ./bench publish                   the published results, with their pages and charts: 25 minutes, 10 GB of disk
+            ./bench publish                   the published results, with their pages and charts: 30 minutes, 10 GB of disk
             ./bench publish --works=LIST      repeats a part and keeps the other results; also --peers= and --value=
             ./bench run [options]             selected workloads, written to a JSON file
             ./bench restart [options]         open and close with up to 100 million keys: 12 minutes, 12 GB of disk

@@ -29,8 +29,17 @@ record Metric(Workload work, WriteMethod way, String figure, String label, Unit 
         CONTEXT
     }
 
-    private static final Set<String> HEADLINE_RATES =
-            Set.of("load", "overwrite", "get-1", "get-2", "ycsb-a", "ycsb-b", "durable-1", "durable-16", "durable-64");
+    private static final Set<String> HEADLINE_RATES = Set.of(
+            "load",
+            "load-recycled",
+            "overwrite",
+            "get-1",
+            "get-2",
+            "ycsb-a",
+            "ycsb-b",
+            "durable-1",
+            "durable-16",
+            "durable-64");
 
     /** The order of the tables, by prefix of the workload's name. */
     private static final List<String> GROUPS =
@@ -60,7 +69,7 @@ record Metric(Workload work, WriteMethod way, String figure, String label, Unit 
         Metric memory = base.with("anonymousBytes", "memory", Unit.BYTES, Kind.DETAIL);
         return switch (group) {
             case "load" ->
-                base.way == WriteMethod.PUT
+                base.way == WriteMethod.PUT && !base.work.name().equals(Workloads.LOAD_RECYCLED)
                         ? List.of(rate, catchUp, base.with("diskBytes", "disk use", Unit.BYTES, Kind.DETAIL), written)
                         : List.of(rate, catchUp);
             case "overwrite" ->

@@ -17,8 +17,8 @@ final class PageText {
             "All stores get the same 16-byte keys and incompressible values. Every timed get is checked for length and"
                     + " key. At the end, 2,000 values are compared byte by byte and 2,000 absent keys are looked up.",
             "Only durable puts fsync. In the other workloads, an acknowledged put survives a process crash.",
-            "Loads and overwrites first warm up the JVM with at most 100,000 puts into a throwaway store. Workloads that"
-                    + " read first read every key, with a time limit. Timed workloads warm up for as long as they measure.",
+            "Unless noted, loads and overwrites first warm up the JVM with at most 100,000 puts into a throwaway store."
+                    + " Workloads that read first read every key, with a time limit. Timed workloads warm up for as long as they measure.",
             "Disk use is what `du` reports, sampled twice per second for the peak. Write amplification is write_bytes in"
                     + " `/proc/self/io` per byte of keys and values. Memory is RssAnon, which includes the Java heap but"
                     + " not the page cache.");
@@ -30,6 +30,11 @@ final class PageText {
                     "**Load.** One thread puts each key once, in random order, into an empty store. Timing ends with the"
                             + " last acknowledgement. *Merges afterwards* is the time that flushes and merges then need to"
                             + " catch up."),
+            Map.entry(
+                    "load-recycled",
+                    "**Load without warm-up into recycled memory.** The same in a new JVM, so it includes JIT compilation."
+                            + " A cached file of 1.6 times the data is truncated in 16 steps during the load, which is"
+                            + " timed too. The store thus gets memory that the hypervisor has not taken back."),
             Map.entry(
                     "overwrite",
                     "**Overwrite.** One thread overwrites random keys until it has written twice the data, with"
@@ -140,7 +145,7 @@ final class PageText {
                 ## Measuring it again
 
                 ```
-                ./bench publish                    # this page, RESULTS.md and the README's chart: 25 minutes, 10 GB of disk
+                ./bench publish                    # this page, RESULTS.md and the README's chart: 30 minutes, 10 GB of disk
                 ./bench publish --works=overwrite  # repeat some workloads and keep the other results
                 ./bench report                     # write the pages again from performance/results.json
                 ./bench                            # list the other commands, for more stores, workloads and sizes

@@ -12,20 +12,37 @@ import java.util.List;
  * remaining background work and the close are reported separately.
  */
 final class LoadWorkload implements Workload {
+    enum Kind {
+        RANDOM(Workloads.LOAD, "Load"),
+        SORTED("load-sorted", "Load in key order"),
+        /** Includes JIT compilation, and excludes the cost of getting memory from a hypervisor; see {@link Ballast}. */
+        RECYCLED(Workloads.LOAD_RECYCLED, "Load without warm-up into recycled memory");
+
+        private final String workload;
+        private final String title;
+
+        Kind(String workload, String title) {
+            this.workload = workload;
+            this.title = title;
+        }
+    }
+
+    private final Kind kind;
     private final boolean sorted;
 
-    LoadWorkload(boolean sorted) {
-        this.sorted = sorted;
+    LoadWorkload(Kind kind) {
+        this.kind = kind;
+        this.sorted = kind == Kind.SORTED;
     }
 
     @Override
     public String name() {
-        return sorted ? "load-sorted" : Workloads.LOAD;
+        return kind.workload;
     }
 
     @Override
     public String title() {
-        return sorted ? "Load in key order" : "Load";
+        return kind.title;
     }
 
     @Override
@@ -45,10 +62,23 @@ final class LoadWorkload implements Workload {
 
     @Override
     public Results run(Context context) throws Exception {
-        if (context.peer() instanceof LimitPeer) {
-            return WriteLimits.sequential(context);
+        if (kind == Kind.RECYCLED) {
+            try (Ballast ballast = Ballast.forLoad(context)) {
+                return load(context, ballast);
+            }
         }
-        WarmUp.puts(context, sorted);
+        if (context.peer() instanceof LimitPeer) {
+            WarmUp.writes(context);
+        } else {
+            WarmUp.puts(context, sorted);
+        }
+        return load(context, Ballast.NONE);
+    }
+
+    private Results load(Context context, Ballast ballast) throws Exception {
+        if (context.peer() instanceof LimitPeer) {
+            return WriteLimits.sequential(context, ballast);
+        }
         Results figures = new Results();
         Values values = context.values();
         Keys keys = new Keys(sorted);
@@ -56,7 +86,7 @@ final class LoadWorkload implements Workload {
         Store store = context.open(Mode.UNFORCED, false);
         try {
             long start = System.nanoTime();
-            put(store.bulk(context.way(), sorted), keys, values, context.keyCount());
+            put(store.bulk(context.way(), sorted), keys, values, context.keyCount(), ballast);
             long acknowledged = System.nanoTime();
             store.settle();
             figures.rate(context.keyCount(), acknowledged - start)
@@ -74,13 +104,14 @@ final class LoadWorkload implements Workload {
                 .set("liveBytes", context.liveBytes());
     }
 
-    private static void put(Store.Bulk bulk, Keys keys, Values values, long count) throws Exception {
+    private static void put(Store.Bulk bulk, Keys keys, Values values, long count, Ballast ballast) throws Exception {
         byte[] key = new byte[Keys.BYTES];
         byte[] value = new byte[values.length()];
         for (long number = 0; number < count; number++) {
             keys.fill(key, number);
             values.fill(value, number, 0);
             bulk.put(key, value);
+            ballast.loaded(number);
         }
         bulk.finish();
     }

@@ -50,6 +50,16 @@ final class WarmUp {
         });
     }
 
+    /** Like {@link #puts}, for the machine's limit. */
+    static void writes(Context context) throws Exception {
+        Path beside = context.directory().toAbsolutePath().getParent();
+        Path directory = Files.createTempDirectory(beside, "rehearsal-");
+        Results unused = WriteLimits.sequential(
+                context.in(directory).withKeys(Math.min(MAX_PUTS, context.keyCount())), Ballast.NONE);
+        Directories.delete(directory);
+        Directories.sync(beside);
+    }
+
     private interface Part {
         void play(Store store) throws Exception;
     }

@@ -9,6 +9,9 @@ public final class Workloads {
     /** The workload that creates the loaded store for the others. */
     public static final String LOAD = "load";
 
+    /** A load that does not depend on how fast a hypervisor provides memory. */
+    public static final String LOAD_RECYCLED = "load-recycled";
+
     /** The workload that brings the loaded store into a steady state. */
     public static final String OVERWRITE = "overwrite";
 
@@ -18,12 +21,13 @@ public final class Workloads {
 
     private static List<Workload> all0() {
         List<Workload> works = new ArrayList<>();
-        works.add(new LoadWorkload(true));
+        works.add(new LoadWorkload(LoadWorkload.Kind.SORTED));
+        works.add(new LoadWorkload(LoadWorkload.Kind.RECYCLED));
         for (int threads : new int[] {1, 16, 64, 256}) {
             works.add(new DurableWorkload(threads));
         }
         works.add(new PipelinedWorkload());
-        works.add(new LoadWorkload(false));
+        works.add(new LoadWorkload(LoadWorkload.Kind.RANDOM));
         works.add(new ReopenWorkload(ReopenWorkload.After.CLEAN_CLOSE));
 
         works.add(new ReopenWorkload(ReopenWorkload.After.LOST_HINTS));

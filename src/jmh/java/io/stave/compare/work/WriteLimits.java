@@ -3,7 +3,6 @@ package io.stave.compare.work;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.HdrHistogram.Histogram;
@@ -16,39 +15,27 @@ final class WriteLimits {
 
     private WriteLimits() {}
 
-    /**
-     * Writes the keys and values of a load through one channel in pieces of {@value #PIECE} bytes. They are generated
-     * and warmed up as for the peers.
-     */
-    static Results sequential(Context context) throws IOException, InterruptedException {
-        try (FileChannel channel = create(context.directory())) {
-            write(context, channel, context.seconds());
-        }
-        Files.delete(context.directory().resolve(FILE));
-        Directories.sync(context.directory());
+    /** Writes the keys and values of a load through one channel in pieces of {@value #PIECE} bytes. */
+    static Results sequential(Context context, Ballast ballast) throws IOException {
         try (FileChannel channel = create(context.directory())) {
             long start = System.nanoTime();
-            write(context, channel, Double.POSITIVE_INFINITY);
+            write(context, channel, ballast);
             return new Results().rate(context.keyCount(), System.nanoTime() - start);
         }
     }
 
-    /** Writes all keys, or as many as fit in the time limit. */
-    private static void write(Context context, FileChannel channel, double seconds) throws IOException {
+    private static void write(Context context, FileChannel channel, Ballast ballast) throws IOException {
         Values values = context.values();
         Keys keys = new Keys(false);
         byte[] key = new byte[Keys.BYTES];
         byte[] value = new byte[values.length()];
         ByteBuffer piece = ByteBuffer.allocateDirect(Math.max(PIECE, key.length + value.length));
-        long start = System.nanoTime();
         for (long number = 0; number < context.keyCount(); number++) {
             keys.fill(key, number);
             values.fill(value, number, 0);
             if (piece.remaining() < key.length + value.length) {
                 drain(channel, piece);
-                if (System.nanoTime() - start > seconds * 1e9) {
-                    return;
-                }
+                ballast.loaded(number);
             }
             piece.put(key).put(value);
         }
