@@ -52,6 +52,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
@@ -273,10 +274,29 @@ public final class PeerNetwork implements AutoCloseable {
         return link(to);
     }
 
-    /** Sends a request to the peer of a control link, on the lane that suits it. */
+    /**
+     * Sends a request to the peer of a control link, on the lane that suits it. Own and relayed requests both pass
+     * here, so this is where {@link RefusedPeers} applies.
+     */
     private void send(
             PeerLink control, String address, Message request, long nanos, long millis, PeerLink.Callback callback) {
         Endpoint to = control.to();
+        if (!(request instanceof Struct) && !control.checked().isDone()) {
+            if (control.isUp()) {
+                after(
+                        control.checked(),
+                        nanos,
+                        callback,
+                        left -> send(control, address, request, left, millis, callback));
+            } else if (!rejectIfRefused(to, request, callback)) {
+                // Decided here, because the link may come up before it is used.
+                callback.accept(null, new NotExecutedException(to + " does not answer"));
+            }
+            return;
+        }
+        if (rejectIfRefused(to, request, callback)) {
+            return;
+        }
         PeerLink data = dataLinks.get(to);
         if (data != null && data.isLost()) {
             dataLost.put(to, System.nanoTime());
@@ -296,18 +316,28 @@ public final class PeerNetwork implements AutoCloseable {
             link.call(address, request, nanos, millis, callback);
             return;
         }
-        long begun = System.nanoTime();
-        after(link.ready(), callback, () -> {
-            long left = nanos == 0 ? 0 : Math.max(1, nanos - (System.nanoTime() - begun));
-            link.call(address, request, left, millis, callback);
-        });
+        after(link.ready(), nanos, callback, left -> link.call(address, request, left, millis, callback));
     }
 
-    /** Defers a call. Its callback also gets what the call would have thrown. */
-    private static void after(CompletableFuture<?> condition, PeerLink.Callback callback, Runnable call) {
+    /** Fails a request that must not reach a {@linkplain RefusedPeers refused peer}, and returns whether it did. */
+    private boolean rejectIfRefused(Endpoint to, Message request, PeerLink.Callback callback) {
+        String refusal = request instanceof Struct ? "" : refusals.reason(to);
+        if (!refusal.isEmpty()) {
+            callback.accept(null, new NotExecutedException(to + " " + refusal));
+        }
+        return !refusal.isEmpty();
+    }
+
+    /**
+     * Defers a call, and passes it what is left of its transit limit. Its callback also gets what the call would have
+     * thrown.
+     */
+    private static void after(
+            CompletableFuture<?> condition, long nanos, PeerLink.Callback callback, LongConsumer call) {
+        long begun = System.nanoTime();
         var unused = condition.whenComplete((result, failure) -> {
             try {
-                call.run();
+                call.accept(nanos == 0 ? 0 : Math.max(1, nanos - (System.nanoTime() - begun)));
             } catch (RuntimeException | OutOfMemoryError e) {
                 callback.accept(null, e);
             }
@@ -332,17 +362,6 @@ public final class PeerNetwork implements AutoCloseable {
      */
     public void call(Endpoint to, Message request, long timeoutMillis, PeerLink.Callback callback) {
         PeerLink direct = liveLink(to);
-        if (!(request instanceof Struct)) {
-            if (direct.isUp() && !direct.checked().isDone()) {
-                after(direct.checked(), callback, () -> call(to, request, timeoutMillis, callback));
-                return;
-            }
-            String refusal = refusals.reason(to);
-            if (!refusal.isEmpty()) {
-                callback.accept(null, new NotExecutedException(to + " " + refusal));
-                return;
-            }
-        }
         long transfer = dataLinks.getOrDefault(to, direct).transferNanos(request);
         long arrival = PeerLink.maxTransitNanos(request, timeoutMillis);
         long nanos = arrival == 0 ? 0 : arrival + transfer;
@@ -350,7 +369,7 @@ public final class PeerNetwork implements AutoCloseable {
         PeerLink detour = direct.isResponsive() ? null : relayFor(to);
         if (detour == null) {
             send(direct, "", request, nanos, millis, callback);
-        } else {
+        } else if (!rejectIfRefused(to, request, callback)) {
             send(detour, to.toString(), request, nanos, millis, (response, failure) -> {
                 if (failure instanceof NotExecutedException) {
                     relayFailedAt.put(to, System.nanoTime());
