@@ -111,7 +111,9 @@ final class PageText {
 
     static String links() {
         return paragraph("Latency counts from when an operation was due. Hundreds of milliseconds mean that a store did"
-                        + " not sustain the rates and built up a backlog, not that a call took that long.")
+                        + " not sustain the rates and built up a backlog, not that a call took that long. The machine limit is"
+                        + " a sequential write of the same bytes without a store; [profiles](performance/DECISIONS.md"
+                        + "#what-limits-the-library) show where Stave spends the rest of the time.")
                 + paragraph("[RESULTS.md](performance/RESULTS.md) has the other results, the method and each store's"
                         + " settings. [Servers](performance/SERVERS.md) and [restarts](performance/RESTART.md) are"
                         + " measured separately.")

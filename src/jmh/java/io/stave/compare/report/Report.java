@@ -36,7 +36,7 @@ public final class Report {
     private static final double CLEARLY = 1.1;
 
     private static final List<Panel> PANELS = List.of(
-            new Panel("Load", "single puts, 1 thread, no fsync", Metric.named("load", Results.RATE)),
+            new Panel("Load", "single puts, 1 thread, no fsync, warm JVM", Metric.named("load", Results.RATE)),
             new Panel("Overwrite", "single puts, 1 thread, no fsync", Metric.named("overwrite", Results.RATE)),
             new Panel("Get", "random keys, 1 thread", Metric.named("get-1", Results.RATE)),
             new Panel(
