@@ -15,6 +15,7 @@ import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.machine.Directories;
 import io.stave.server.cluster.members.LocalMembership;
 import io.stave.server.cluster.members.StateProtocol.Introduction;
+import io.stave.server.cluster.node.Epochs;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.wire.ControlPlane;
@@ -163,6 +164,34 @@ class MembershipTest extends TestNodes {
                             () -> membership.checkEpoch(Introduction.decode(Fields.of("epoch", 0))))
                     .get(1, TimeUnit.MINUTES));
         }
+    }
+
+    /** A survivor's response to the membership query may arrive before its epoch does. */
+    @Test
+    void removedNodeIsFencedIfARecoveryDroppedIt() throws IOException {
+        PeerId self = new PeerId("127.0.0.1", 1, 5);
+        LocalMembership membership = new LocalMembership(
+                Files.createDirectory(directory.resolve("removed")),
+                new NodeFile(self, List.of(self), "", NodeFile.State.REMOVED),
+                "",
+                new ControlPlane(nodes.get(0).network()),
+                () -> nodes.get(0).member(),
+                Runnable::run);
+
+        assertFalse(membership.checkEpoch(survivorThatLost("127.0.0.1:2:6")));
+        assertEquals(NodeFile.State.REMOVED.reason(), membership.problem());
+
+        assertFalse(membership.checkEpoch(survivorThatLost(self.toString())));
+        assertEquals(NodeFile.State.LEFT_BEHIND.reason(), membership.problem());
+    }
+
+    private static Introduction survivorThatLost(String lost) {
+        String name = "127.0.0.1:3:7";
+        return new Introduction(
+                name,
+                List.of(name),
+                false,
+                Epochs.NONE.with(1, List.of(lost)).withLeader().info());
     }
 
     @Test

@@ -245,8 +245,11 @@ public final class LocalMembership {
         // A joining node may be in the group before it has learned of the current epoch.
         boolean isMember = node.state() == State.MEMBER
                 && other.members().contains(node.self().toString());
-        return !node.state().isOut()
-                && node.epochs().isSupersededBy(node.epochs().fromPeer(other.epoch()), isMember);
+        Epochs others = node.epochs().fromPeer(other.epoch());
+        // A survivor may have told this node that it is not a member before telling it of the recovery.
+        boolean wasLost = node.state() == State.REMOVED
+                && others.allLost().contains(node.self().toString());
+        return (wasLost || !node.state().isOut()) && node.epochs().isSupersededBy(others, isMember);
     }
 
     public boolean isLeftBehind() {
