@@ -8,7 +8,7 @@ import java.nio.channels.FileChannel.MapMode;
 interface Mapper {
 
     /** The best strategy for this JVM. */
-    Mapper BEST = WindowsFiles.IS_WINDOWS ? new UninterruptibleMapper(choose()) : choose();
+    Mapper BEST = new UninterruptibleMapper(choose(), WindowsFiles.IS_WINDOWS);
 
     /**
      * Maps part of a file. The caller checks the length of a read-only mapping. A private mapping may extend past the

@@ -217,7 +217,9 @@ final class IoProgram {
     private static void checkNothingWaits() throws ReflectiveOperationException {
         Field busy = ArenaMapper.class.getDeclaredField("busy");
         busy.setAccessible(true);
-        check(((Collection<?>) busy.get(Mapper.BEST)).isEmpty(), "an arena is still waiting to be closed");
+        Field mapper = UninterruptibleMapper.class.getDeclaredField("mapper");
+        mapper.setAccessible(true);
+        check(((Collection<?>) busy.get(mapper.get(Mapper.BEST))).isEmpty(), "an arena is still waiting to be closed");
     }
 
     private static void check(boolean condition, String failure) {

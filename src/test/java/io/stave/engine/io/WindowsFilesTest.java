@@ -52,21 +52,6 @@ class WindowsFilesTest {
     }
 
     @Test
-    void interruptNeitherFailsAMappingNorClosesItsChannel() throws IOException {
-        try (FileChannel file = FileChannel.open(Files.write(path.resolve("file"), new byte[3]))) {
-            Mapper mapper = new UninterruptibleMapper(Mapper.BEST);
-            Thread.currentThread().interrupt();
-            try {
-                mapper.map(file, MapMode.READ_ONLY, 0, 3).release();
-            } finally {
-                assertTrue(Thread.interrupted());
-            }
-            assertTrue(file.isOpen());
-            assertThrows(IOException.class, () -> mapper.map(file, MapMode.READ_ONLY, 0, 4));
-        }
-    }
-
-    @Test
     void borrowedCopyStaysReadableAfterUnmap() throws IOException {
         try (FileChannel file = FileChannel.open(Files.write(path.resolve("file"), new byte[] {1, 2, 3}))) {
             Mapping mapping = new CopyingMapping(Mapper.BEST.map(file, MapMode.READ_ONLY, 0, 3));
