@@ -8,7 +8,8 @@ import java.util.Objects;
  * @param level how severely writes are restricted by lack of space
  * @param usableBytes free bytes available to this process, according to the operating system
  * @param spareBytes bytes that puts can still use before they fail with {@link StoreFullException}, or 0 if they
- *     already do. Excludes the reserve for merges and deletes
+ *     already do. Excludes the reserve for merges and deletes. Exceeds {@code usableBytes} while the store's
+ *     {@code RESERVE} file is larger than that reserve
  * @since 0.1
  */
 public record DiskRoom(Level level, long usableBytes, long spareBytes) {

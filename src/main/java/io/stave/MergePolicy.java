@@ -154,7 +154,8 @@ public final class MergePolicy {
 
     /**
      * Sets the number of dead bytes across all sealed segments at which those with the most garbage are merged, even
-     * below {@link #deadRatio()}. Useful for a large store, where a ratio would allow too much waste.
+     * below {@link #deadRatio()}. Useful for a large store, where a ratio would allow too much waste. A limit far below
+     * the size of a segment makes merges copy many bytes for each one that they reclaim, and throttles writers.
      *
      * @param bytes at least 1; default {@link #NO_LIMIT}
      * @return a copy with this setting

@@ -799,6 +799,9 @@ public interface Stave extends StaveReader {
      * collects all garbage. A tombstone that becomes obsolete only after its own segment has been processed remains
      * until the next merge.
      *
+     * <p>If the disk has room, all live records are copied before any input is deleted, so the store temporarily holds
+     * them twice. The inputs are deleted in the background, possibly after this call returns.
+     *
      * @return the result of the merge
      * @throws StoreFullException if there is no space for the output. When space is short, the merge proceeds one
      *     segment at a time; completed work is kept, the remaining segments are unchanged, and no data is lost

@@ -68,8 +68,8 @@ final class HealthReport {
         }
         if (room.level() != DiskRoom.Level.AMPLE) {
             problems.add("The disk of " + store + " is low on space: " + room.usableBytes()
-                    + " bytes are free, of which puts may use " + room.spareBytes()
-                    + ". Free up space, or delete keys and merge.");
+                    + " bytes are free, and puts may use " + room.spareBytes()
+                    + " bytes. Free up space, or delete keys and merge.");
         }
         return room;
     }

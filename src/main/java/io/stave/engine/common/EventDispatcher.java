@@ -151,8 +151,8 @@ public final class EventDispatcher implements AutoCloseable {
             log.info("disk space is sufficient again: " + room.spareBytes() + " bytes are available for puts.");
         } else {
             log.warn(
-                    "disk space is low: " + room.usableBytes() + " bytes are free, of which " + room.spareBytes()
-                            + " are available for puts. Free disk space, or delete keys and merge.",
+                    "disk space is low: " + room.usableBytes() + " bytes are free, and puts may use "
+                            + room.spareBytes() + " bytes. Free disk space, or delete keys and merge.",
                     null);
         }
         enqueue(each -> each.diskRoomChanged(room));

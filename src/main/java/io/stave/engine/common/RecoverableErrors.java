@@ -76,7 +76,8 @@ public final class RecoverableErrors {
 
     /** Records that work has failed, was rolled back, and will be retried. */
     public synchronized void failed(Work work, Throwable cause) {
-        String message = work.begins + ": " + cause + ". " + work.advice + ".";
+        String reason = cause.toString();
+        String message = work.begins + ": " + reason + (reason.endsWith(".") ? " " : ". ") + work.advice + ".";
         long now = clock.nanos();
         Failing before = failing.get(work);
         Long last = logged.get(work);
