@@ -19,7 +19,7 @@ class UninterruptibleMapperTest {
 
     @Test
     void interruptNeitherFailsAMappingNorClosesItsChannel() throws IOException {
-        Mapper mapper = new UninterruptibleMapper(CleanerMapper.link(), true);
+        Mapper mapper = new UninterruptibleMapper(Mapper.BEST, true);
         try (FileChannel file = openFile()) {
             mapWhileInterrupted(mapper, file);
             assertTrue(file.isOpen());
