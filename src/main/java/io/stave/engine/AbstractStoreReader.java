@@ -44,24 +44,24 @@ abstract class AbstractStoreReader implements StaveReader {
     }
 
     private byte @Nullable [] get(KeyBytes key) {
-        Object begun = events.beginOperation();
-        if (begun == null) {
+        Object jfrEvent = events.beginOperation();
+        if (jfrEvent == null) {
             return reads.get(key);
         }
         try {
             return reads.get(key);
         } finally {
-            events.ended(begun, "get");
+            events.ended(jfrEvent, "get");
         }
     }
 
     @Override
     public final @Nullable BlobReader openReader(byte[] key) {
-        Object begun = events.beginOperation();
+        Object jfrEvent = events.beginOperation();
         try {
             return reads.openReader(KeyBytes.of(key));
         } finally {
-            events.ended(begun, "openReader");
+            events.ended(jfrEvent, "openReader");
         }
     }
 
@@ -76,11 +76,11 @@ abstract class AbstractStoreReader implements StaveReader {
     }
 
     private @Nullable Entry getEntry(KeyBytes key) {
-        Object begun = events.beginOperation();
+        Object jfrEvent = events.beginOperation();
         try {
             return reads.getEntry(key);
         } finally {
-            events.ended(begun, "getEntry");
+            events.ended(jfrEvent, "getEntry");
         }
     }
 
@@ -95,11 +95,11 @@ abstract class AbstractStoreReader implements StaveReader {
     }
 
     private <R extends @Nullable Object> @Nullable R read(KeyBytes key, ValueReader<R> reader) {
-        Object begun = events.beginOperation();
+        Object jfrEvent = events.beginOperation();
         try {
             return reads.read(key, reader);
         } finally {
-            events.ended(begun, "read");
+            events.ended(jfrEvent, "read");
         }
     }
 
@@ -114,11 +114,11 @@ abstract class AbstractStoreReader implements StaveReader {
     }
 
     private boolean contains(KeyBytes key) {
-        Object begun = events.beginOperation();
+        Object jfrEvent = events.beginOperation();
         try {
             return reads.contains(key);
         } finally {
-            events.ended(begun, "contains");
+            events.ended(jfrEvent, "contains");
         }
     }
 

@@ -118,68 +118,68 @@ public final class Engine extends AbstractStoreReader implements Stave {
     }
 
     @Override
-    public long put(byte[] key, byte[] value, WriteOptions how) {
-        return put("put", KeyBytes.of(key), valueOf(value), Condition.ALWAYS, 0, how);
+    public long put(byte[] key, byte[] value, WriteOptions writeOptions) {
+        return put("put", KeyBytes.of(key), valueOf(value), Condition.ALWAYS, 0, writeOptions);
     }
 
     @Override
-    public long put(ByteBuffer key, ByteBuffer value, WriteOptions how) {
-        return put("put", KeyBytes.of(key), value, Condition.ALWAYS, 0, how);
+    public long put(ByteBuffer key, ByteBuffer value, WriteOptions writeOptions) {
+        return put("put", KeyBytes.of(key), value, Condition.ALWAYS, 0, writeOptions);
     }
 
     @Override
-    public long delete(byte[] key, WriteOptions how) {
-        return write("delete", delete(KeyBytes.of(key), Condition.PRESENT, 0, how));
+    public long delete(byte[] key, WriteOptions writeOptions) {
+        return write("delete", delete(KeyBytes.of(key), Condition.PRESENT, 0, writeOptions));
     }
 
     @Override
-    public long delete(ByteBuffer key, WriteOptions how) {
-        return write("delete", delete(KeyBytes.of(key), Condition.PRESENT, 0, how));
+    public long delete(ByteBuffer key, WriteOptions writeOptions) {
+        return write("delete", delete(KeyBytes.of(key), Condition.PRESENT, 0, writeOptions));
     }
 
     @Override
-    public long compareAndSet(byte[] key, long expectedVersion, byte[] value, WriteOptions how) {
-        return put("compareAndSet", KeyBytes.of(key), valueOf(value), Condition.VERSION, expectedVersion, how);
+    public long compareAndSet(byte[] key, long expectedVersion, byte[] value, WriteOptions writeOptions) {
+        return put("compareAndSet", KeyBytes.of(key), valueOf(value), Condition.VERSION, expectedVersion, writeOptions);
     }
 
     @Override
-    public long compareAndSet(ByteBuffer key, long expectedVersion, ByteBuffer value, WriteOptions how) {
-        return put("compareAndSet", KeyBytes.of(key), value, Condition.VERSION, expectedVersion, how);
+    public long compareAndSet(ByteBuffer key, long expectedVersion, ByteBuffer value, WriteOptions writeOptions) {
+        return put("compareAndSet", KeyBytes.of(key), value, Condition.VERSION, expectedVersion, writeOptions);
     }
 
     @Override
-    public long delete(byte[] key, long expectedVersion, WriteOptions how) {
-        return write("delete", delete(KeyBytes.of(key), Condition.VERSION, expectedVersion, how));
+    public long delete(byte[] key, long expectedVersion, WriteOptions writeOptions) {
+        return write("delete", delete(KeyBytes.of(key), Condition.VERSION, expectedVersion, writeOptions));
     }
 
     @Override
-    public long delete(ByteBuffer key, long expectedVersion, WriteOptions how) {
-        return write("delete", delete(KeyBytes.of(key), Condition.VERSION, expectedVersion, how));
+    public long delete(ByteBuffer key, long expectedVersion, WriteOptions writeOptions) {
+        return write("delete", delete(KeyBytes.of(key), Condition.VERSION, expectedVersion, writeOptions));
     }
 
     @Override
-    public byte @Nullable [] update(byte[] key, UnaryOperator<byte @Nullable []> function, WriteOptions how) {
-        return updates.update(this, key, function, how);
+    public byte @Nullable [] update(byte[] key, UnaryOperator<byte @Nullable []> function, WriteOptions writeOptions) {
+        return updates.update(this, key, function, writeOptions);
     }
 
     @Override
-    public long setExpiry(byte[] key, @Nullable Instant expiry, WriteOptions how) {
-        return setExpiry(KeyBytes.of(key), expiry, how);
+    public long setExpiry(byte[] key, @Nullable Instant expiry, WriteOptions writeOptions) {
+        return setExpiry(KeyBytes.of(key), expiry, writeOptions);
     }
 
     @Override
-    public long setExpiry(ByteBuffer key, @Nullable Instant expiry, WriteOptions how) {
-        return setExpiry(KeyBytes.of(key), expiry, how);
+    public long setExpiry(ByteBuffer key, @Nullable Instant expiry, WriteOptions writeOptions) {
+        return setExpiry(KeyBytes.of(key), expiry, writeOptions);
     }
 
-    private long setExpiry(KeyBytes key, @Nullable Instant expiry, WriteOptions how) {
+    private long setExpiry(KeyBytes key, @Nullable Instant expiry, WriteOptions writeOptions) {
         long millis = ExpiryClock.millis(expiry);
         for (ReadPath.Stored there = components.reads.stored(key);
                 there != null;
                 there = components.reads.stored(key)) {
             ByteBuffer value = ByteBuffer.wrap(there.value());
             Fingerprint fingerprint = components.reads.fingerprint(key);
-            Durability durability = durability(how);
+            Durability durability = durability(writeOptions);
             // For a blob, only the reference is rewritten.
             Write again = there.blob()
                     ? Write.blob(key, fingerprint, value, millis, Condition.VERSION, there.version(), durability)
@@ -193,8 +193,8 @@ public final class Engine extends AbstractStoreReader implements Stave {
     }
 
     @Override
-    public BlobWriter openWriter(byte[] key, WriteOptions how) {
-        return components.blobs.openWriter(KeyBytes.of(key), how);
+    public BlobWriter openWriter(byte[] key, WriteOptions writeOptions) {
+        return components.blobs.openWriter(KeyBytes.of(key), writeOptions);
     }
 
     @Override
@@ -215,62 +215,65 @@ public final class Engine extends AbstractStoreReader implements Stave {
     }
 
     @Override
-    public CompletableFuture<Long> putAsync(byte[] key, byte[] value, WriteOptions how) {
-        return putAsync(KeyBytes.of(key), valueOf(value), how);
+    public CompletableFuture<Long> putAsync(byte[] key, byte[] value, WriteOptions writeOptions) {
+        return putAsync(KeyBytes.of(key), valueOf(value), writeOptions);
     }
 
     @Override
-    public CompletableFuture<Long> putAsync(ByteBuffer key, ByteBuffer value, WriteOptions how) {
-        return putAsync(KeyBytes.of(key), value, how);
+    public CompletableFuture<Long> putAsync(ByteBuffer key, ByteBuffer value, WriteOptions writeOptions) {
+        return putAsync(KeyBytes.of(key), value, writeOptions);
     }
 
     private static ByteBuffer valueOf(byte[] value) {
         return ByteBuffer.wrap(Objects.requireNonNull(value, "value must not be null; use delete to remove a key"));
     }
 
-    private CompletableFuture<Long> putAsync(KeyBytes key, ByteBuffer value, WriteOptions how) {
-        if (how.keepExpiry()) {
+    private CompletableFuture<Long> putAsync(KeyBytes key, ByteBuffer value, WriteOptions writeOptions) {
+        if (writeOptions.keepExpiry()) {
             throw new IllegalArgumentException("putAsync does not support keepExpiry; use compareAndSetAsync");
         }
         checkValue(value);
-        return components.writeQueue.writeAsync(put(key, value, Condition.ALWAYS, 0, how), how.overflow());
+        return components.writeQueue.writeAsync(
+                put(key, value, Condition.ALWAYS, 0, writeOptions), writeOptions.overflow());
     }
 
     @Override
     public CompletableFuture<Long> compareAndSetAsync(
-            byte[] key, long expectedVersion, byte[] value, WriteOptions how) {
-        return compareAndSetAsync(KeyBytes.of(key), expectedVersion, valueOf(value), how);
+            byte[] key, long expectedVersion, byte[] value, WriteOptions writeOptions) {
+        return compareAndSetAsync(KeyBytes.of(key), expectedVersion, valueOf(value), writeOptions);
     }
 
     @Override
     public CompletableFuture<Long> compareAndSetAsync(
-            ByteBuffer key, long expectedVersion, ByteBuffer value, WriteOptions how) {
-        return compareAndSetAsync(KeyBytes.of(key), expectedVersion, value, how);
+            ByteBuffer key, long expectedVersion, ByteBuffer value, WriteOptions writeOptions) {
+        return compareAndSetAsync(KeyBytes.of(key), expectedVersion, value, writeOptions);
     }
 
     private CompletableFuture<Long> compareAndSetAsync(
-            KeyBytes key, long expectedVersion, ByteBuffer value, WriteOptions how) {
+            KeyBytes key, long expectedVersion, ByteBuffer value, WriteOptions writeOptions) {
         checkValue(value);
-        long expiry = expiries.expiry(key, expectedVersion, how);
-        Write write = put(key, value, expiry, Condition.VERSION, expectedVersion, how);
-        return components.writeQueue.writeAsync(write, how.overflow());
+        long expiry = expiries.expiry(key, expectedVersion, writeOptions);
+        Write write = put(key, value, expiry, Condition.VERSION, expectedVersion, writeOptions);
+        return components.writeQueue.writeAsync(write, writeOptions.overflow());
     }
 
     @Override
-    public CompletableFuture<Long> deleteAsync(byte[] key, WriteOptions how) {
-        return components.writeQueue.writeAsync(delete(KeyBytes.of(key), Condition.PRESENT, 0, how), how.overflow());
+    public CompletableFuture<Long> deleteAsync(byte[] key, WriteOptions writeOptions) {
+        return components.writeQueue.writeAsync(
+                delete(KeyBytes.of(key), Condition.PRESENT, 0, writeOptions), writeOptions.overflow());
     }
 
     @Override
-    public CompletableFuture<Long> deleteAsync(ByteBuffer key, WriteOptions how) {
-        return components.writeQueue.writeAsync(delete(KeyBytes.of(key), Condition.PRESENT, 0, how), how.overflow());
+    public CompletableFuture<Long> deleteAsync(ByteBuffer key, WriteOptions writeOptions) {
+        return components.writeQueue.writeAsync(
+                delete(KeyBytes.of(key), Condition.PRESENT, 0, writeOptions), writeOptions.overflow());
     }
 
     @Override
-    public BatchResult apply(Batch batch, WriteOptions how) {
-        Object begun = components.events.beginOperation();
+    public BatchResult apply(Batch batch, WriteOptions writeOptions) {
+        Object jfrEvent = components.events.beginOperation();
         try {
-            WriteRequest request = batch(batch, how);
+            WriteRequest request = batch(batch, writeOptions);
             for (boolean refused = true; refused; ) {
                 try {
                     long unused = components.writeQueue.write(request);
@@ -281,31 +284,31 @@ public final class Engine extends AbstractStoreReader implements Stave {
             }
             return request.result();
         } finally {
-            components.events.ended(begun, "apply");
+            components.events.ended(jfrEvent, "apply");
         }
     }
 
-    private WriteRequest batch(Batch batch, WriteOptions how) {
-        if (how.timeToLive() != null || how.expiry() != null || how.keepExpiry()) {
+    private WriteRequest batch(Batch batch, WriteOptions writeOptions) {
+        if (writeOptions.timeToLive() != null || writeOptions.expiry() != null || writeOptions.keepExpiry()) {
             throw new IllegalArgumentException(
-                    "a batch cannot have an expiry; set it on each put when adding it. Options given: " + how);
+                    "a batch cannot have an expiry; set it on each put when adding it. Options given: " + writeOptions);
         }
-        return WriteRequest.of(batch, components.reads, components.clock, durability(how));
+        return WriteRequest.of(batch, components.reads, components.clock, durability(writeOptions));
     }
 
     @Override
-    public CompletableFuture<BatchResult> applyAsync(Batch batch, WriteOptions how) {
-        WriteRequest request = batch(batch, how);
-        return components.writeQueue.writeAsync(request, how.overflow(), request::result);
+    public CompletableFuture<BatchResult> applyAsync(Batch batch, WriteOptions writeOptions) {
+        WriteRequest request = batch(batch, writeOptions);
+        return components.writeQueue.writeAsync(request, writeOptions.overflow(), request::result);
     }
 
     @Override
     public void sync() {
-        Object begun = components.events.beginOperation();
+        Object jfrEvent = components.events.beginOperation();
         try {
             components.writeQueue.force();
         } finally {
-            components.events.ended(begun, "sync");
+            components.events.ended(jfrEvent, "sync");
         }
     }
 
@@ -316,11 +319,11 @@ public final class Engine extends AbstractStoreReader implements Stave {
 
     @Override
     public Snapshot snapshot() {
-        Object begun = components.events.beginOperation();
+        Object jfrEvent = components.events.beginOperation();
         try {
             return components.snapshots.open(components.writeQueue, sortedKeys());
         } finally {
-            components.events.ended(begun, "snapshot");
+            components.events.ended(jfrEvent, "snapshot");
         }
     }
 
@@ -399,31 +402,32 @@ public final class Engine extends AbstractStoreReader implements Stave {
             ByteBuffer value,
             Condition condition,
             long expectedVersion,
-            WriteOptions how) {
+            WriteOptions writeOptions) {
         if (!components.blobs.isBlobLength(value.remaining())) {
-            return how.keepExpiry()
+            return writeOptions.keepExpiry()
                     ? expiries.write(
                             key,
                             condition,
                             expectedVersion,
-                            how,
-                            (when, version, expiry) -> write(operation, put(key, value, expiry, when, version, how)))
-                    : write(operation, put(key, value, condition, expectedVersion, how));
+                            writeOptions,
+                            (when, version, expiry) ->
+                                    write(operation, put(key, value, expiry, when, version, writeOptions)))
+                    : write(operation, put(key, value, condition, expectedVersion, writeOptions));
         }
         BlobCommit.Condition blobCondition = new BlobCommit.Condition(condition, expectedVersion);
-        Object begun = components.events.beginOperation();
+        Object jfrEvent = components.events.beginOperation();
         try {
-            return components.blobs.put(key, value, blobCondition, how);
+            return components.blobs.put(key, value, blobCondition, writeOptions);
         } catch (StoreIOException e) {
-            components.health.recoverable().failed(Work.WRITES, e);
+            components.errorHandler.recoverable().failed(Work.WRITES, e);
             throw e;
         } finally {
-            components.events.ended(begun, operation);
+            components.events.ended(jfrEvent, operation);
         }
     }
 
     private long write(String operation, Write write) {
-        Object begun = components.events.beginOperation();
+        Object jfrEvent = components.events.beginOperation();
         try {
             while (true) {
                 try {
@@ -433,7 +437,7 @@ public final class Engine extends AbstractStoreReader implements Stave {
                 }
             }
         } finally {
-            components.events.ended(begun, operation);
+            components.events.ended(jfrEvent, operation);
         }
     }
 
@@ -447,19 +451,32 @@ public final class Engine extends AbstractStoreReader implements Stave {
         }
     }
 
-    private Write put(KeyBytes key, ByteBuffer value, Condition condition, long expectedVersion, WriteOptions how) {
+    private Write put(
+            KeyBytes key, ByteBuffer value, Condition condition, long expectedVersion, WriteOptions writeOptions) {
         checkValue(value);
-        return put(key, value, components.clock.expiry(how), condition, expectedVersion, how);
+        return put(key, value, components.clock.expiry(writeOptions), condition, expectedVersion, writeOptions);
     }
 
     private Write put(
-            KeyBytes key, ByteBuffer value, long expiry, Condition condition, long expectedVersion, WriteOptions how) {
+            KeyBytes key,
+            ByteBuffer value,
+            long expiry,
+            Condition condition,
+            long expectedVersion,
+            WriteOptions writeOptions) {
         return Write.put(
-                key, components.reads.fingerprint(key), value, expiry, condition, expectedVersion, durability(how));
+                key,
+                components.reads.fingerprint(key),
+                value,
+                expiry,
+                condition,
+                expectedVersion,
+                durability(writeOptions));
     }
 
-    private Write delete(KeyBytes key, Condition condition, long expectedVersion, WriteOptions how) {
-        return Write.delete(key, components.reads.fingerprint(key), condition, expectedVersion, durability(how));
+    private Write delete(KeyBytes key, Condition condition, long expectedVersion, WriteOptions writeOptions) {
+        return Write.delete(
+                key, components.reads.fingerprint(key), condition, expectedVersion, durability(writeOptions));
     }
 
     @Override
@@ -467,8 +484,8 @@ public final class Engine extends AbstractStoreReader implements Stave {
         return options.durability();
     }
 
-    private Durability durability(WriteOptions how) {
-        return Write.durability(how, options);
+    private Durability durability(WriteOptions writeOptions) {
+        return Write.durability(writeOptions, options);
     }
 
     private static void checkValue(ByteBuffer value) {

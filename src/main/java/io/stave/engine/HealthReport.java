@@ -21,13 +21,13 @@ import org.jspecify.annotations.Nullable;
 final class HealthReport {
 
     private final Path store;
-    private final BackgroundErrorHandler health;
+    private final BackgroundErrorHandler errorHandler;
     private final DiskSpace space;
     private final LiveSegments segments;
 
-    HealthReport(Path store, BackgroundErrorHandler health, DiskSpace space, LiveSegments segments) {
+    HealthReport(Path store, BackgroundErrorHandler errorHandler, DiskSpace space, LiveSegments segments) {
         this.store = store;
-        this.health = health;
+        this.errorHandler = errorHandler;
         this.space = space;
         this.segments = segments;
     }
@@ -43,14 +43,14 @@ final class HealthReport {
         List<String> problems = new ArrayList<>();
         reportFailure(problems);
         DiskRoom room = room(problems);
-        problems.addAll(health.recoverable().messages());
+        problems.addAll(errorHandler.recoverable().messages());
         reportDamage(problems);
-        boolean writable = !health.failed() && !health.recoverable().failing(Work.WRITES);
+        boolean writable = !errorHandler.failed() && !errorHandler.recoverable().failing(Work.WRITES);
         return new StoreHealth(true, true, writable, lastForceSucceeded(), room, problems);
     }
 
     private void reportFailure(List<String> problems) {
-        Throwable cause = health.cause();
+        Throwable cause = errorHandler.cause();
         if (cause != null) {
             problems.add(
                     "The store " + store + " has stopped writing after a failure: " + cause
@@ -87,7 +87,7 @@ final class HealthReport {
     }
 
     private boolean lastForceSucceeded() {
-        for (Throwable cause = health.cause(); cause != null; cause = cause.getCause()) {
+        for (Throwable cause = errorHandler.cause(); cause != null; cause = cause.getCause()) {
             if (cause instanceof ForceFailedException) {
                 return false;
             }

@@ -25,7 +25,7 @@ final class LoadCompletion implements KeydirLoad.Observer {
 
     @Override
     public void filled() throws IOException {
-        if (store.health.failed()) {
+        if (store.errorHandler.failed()) {
             return; // a failed store must not modify any file (I8)
         }
         for (ListedSegment segment : recovered.manifest().segments()) {
@@ -52,6 +52,6 @@ final class LoadCompletion implements KeydirLoad.Observer {
         if (failure instanceof CorruptionException damage) {
             store.events.corruption(damage);
         }
-        store.health.fail(failure);
+        store.errorHandler.fail(failure);
     }
 }

@@ -32,7 +32,8 @@ final class OptimisticUpdater {
             Stream.generate(() -> new ReentrantLock(true)).limit(LOCK_STRIPES).toArray(ReentrantLock[]::new);
 
     /** Implements {@link Stave#update(byte[], UnaryOperator, WriteOptions)}. */
-    byte @Nullable [] update(Stave store, byte[] key, UnaryOperator<byte @Nullable []> function, WriteOptions how) {
+    byte @Nullable [] update(
+            Stave store, byte[] key, UnaryOperator<byte @Nullable []> function, WriteOptions writeOptions) {
         ReentrantLock turn = keyLocks[Math.floorMod(Arrays.hashCode(key), LOCK_STRIPES)];
         boolean held = turn.isLocked() && acquire(turn);
         try {
@@ -47,7 +48,7 @@ final class OptimisticUpdater {
                     throw new IllegalStateException("the key was written while the function ran, " + overtaken
                             + " times in a row: a function that updates a key must not write it itself");
                 }
-                if ((now == null && next == null) || write(store, key, now, next, how) != Stave.NO_VERSION) {
+                if ((now == null && next == null) || write(store, key, now, next, writeOptions) != Stave.NO_VERSION) {
                     return next;
                 }
                 again = true;
@@ -65,15 +66,17 @@ final class OptimisticUpdater {
         return seen == null ? version == null : version != null && version == seen.version();
     }
 
-    private static long write(Stave store, byte[] key, @Nullable Entry now, byte @Nullable [] next, WriteOptions how) {
+    private static long write(
+            Stave store, byte[] key, @Nullable Entry now, byte @Nullable [] next, WriteOptions writeOptions) {
         if (now == null) {
-            return next == null ? Stave.NO_VERSION : store.compareAndSet(key, Stave.NO_VERSION, next, how);
+            return next == null ? Stave.NO_VERSION : store.compareAndSet(key, Stave.NO_VERSION, next, writeOptions);
         }
         if (next == null) {
-            return store.delete(key, now.version(), how);
+            return store.delete(key, now.version(), writeOptions);
         }
         // The expiry is already known, so the put need not read it again.
-        WriteOptions known = how.keepExpiry() ? how.keepExpiry(false).expiry(now.expiry()) : how;
+        WriteOptions known =
+                writeOptions.keepExpiry() ? writeOptions.keepExpiry(false).expiry(now.expiry()) : writeOptions;
         return store.compareAndSet(key, now.version(), next, known);
     }
 

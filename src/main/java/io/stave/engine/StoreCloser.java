@@ -62,7 +62,7 @@ public final class StoreCloser {
         components.events.close();
         boolean readersLeft = components.reclaimer.close();
         if (!readersLeft) {
-            components.storeLog.warn(Reclaimer.STUCK_READ, null);
+            components.logger.warn(Reclaimer.STUCK_READ, null);
         }
         try {
             releaseResources(readersLeft);
@@ -116,16 +116,16 @@ public final class StoreCloser {
 
     /** Syncs and seals the log, and releases unused reserved sequences. A failed store is left untouched (I8). */
     private void settle() {
-        if (components.health.failed()) {
+        if (components.errorHandler.failed()) {
             return;
         }
         components.log.force();
         components.liveBlobs.takeUnreferenced().forEach(components::removeBlob);
         components.log.end();
         if (components.sealer.await() != null) {
-            components.storeLog.debug("closed with unsealed segments; the next open will seal them", null);
+            components.logger.debug("closed with unsealed segments; the next open will seal them", null);
         }
-        if (components.health.failed()) {
+        if (components.errorHandler.failed()) {
             return;
         }
         if (components.log.unsealed().isEmpty()) {
@@ -139,7 +139,7 @@ public final class StoreCloser {
         try {
             components.manifestEditor.closeCleanly(components.writeQueue.lastSequence());
         } catch (StoreFullException e) {
-            components.storeLog.debug("no disk space to release the reserved versions", e);
+            components.logger.debug("no disk space to release the reserved versions", e);
         }
     }
 
@@ -149,7 +149,7 @@ public final class StoreCloser {
      */
     private @Nullable RuntimeException unreportedFailure() {
         try {
-            components.health.throwIfUnreported();
+            components.errorHandler.throwIfUnreported();
             return null;
         } catch (StoreFailedException e) {
             return e;

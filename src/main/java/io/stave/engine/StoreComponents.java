@@ -90,9 +90,9 @@ public final class StoreComponents {
     final Snapshots snapshots;
     final Checkpoints checkpoints;
 
-    final StoreLog storeLog;
+    final StoreLog logger;
     final StoreLock lock;
-    final BackgroundErrorHandler health;
+    final BackgroundErrorHandler errorHandler;
     final ManifestEditor manifestEditor;
     final LiveSegments segments;
     final LiveBlobs liveBlobs;
@@ -123,9 +123,9 @@ public final class StoreComponents {
         boolean inline = context.inline();
         this.directory = context.directory();
         this.events = context.events();
-        this.storeLog = new StoreLog(directory.path());
+        this.logger = new StoreLog(directory.path());
         this.lock = lock;
-        this.health = context.health();
+        this.errorHandler = context.errorHandler();
         this.reclaimer = context.reclaimer();
         this.keydirHandle = context.keydirHandle();
 
@@ -139,7 +139,7 @@ public final class StoreComponents {
         this.space = new DiskSpace(directory, segments, sizing, reserve, this::onDiskFull, events);
         this.manifestEditor = new ManifestEditor(
                 directory,
-                health,
+                errorHandler,
                 recovered.manifest(),
                 recovered.nextSegmentId(),
                 space::makeRoomForManifest,
@@ -169,7 +169,7 @@ public final class StoreComponents {
                 hints,
                 space,
                 sizing,
-                health,
+                errorHandler,
                 counters,
                 events,
                 mapping -> reclaimer.retire(mapping::release),
@@ -179,8 +179,8 @@ public final class StoreComponents {
         this.sealer = new Sealer(writing, segmentHints, this::onSegmentSealed);
         this.log = new ActiveLog(writing, options.segmentLength(), segmentHints, sealer);
         this.periodicSync = new PeriodicSync(log, this::appendSyncMarker, writing);
-        this.snapshots =
-                new Snapshots(reading, reads, reclaimer, health, options.snapshotBytes(), recovered.nextSequence() - 1);
+        this.snapshots = new Snapshots(
+                reading, reads, reclaimer, errorHandler, options.snapshotBytes(), recovered.nextSequence() - 1);
         this.keydirUpdater = new KeydirUpdater(keydir, segments, liveBlobs, snapshots, segmentHints::supersede);
         this.controller = new WriteController(segments, sizing, options.mergePolicy(), NanoClock.SYSTEM);
         GroupCommit groupCommit = new GroupCommit(
@@ -188,10 +188,10 @@ public final class StoreComponents {
         this.writeQueue =
                 new WriteQueue(writing, groupCommit, log.groupLimit(), options.asyncBytes(), recovered.nextSequence());
         BlobCommit blobCommit = new BlobCommit(reads, writeQueue, clock);
-        this.blobs = new Blobs(directory, manifestEditor, space, health, blobCommit, options);
+        this.blobs = new Blobs(directory, manifestEditor, space, errorHandler, blobCommit, options);
         this.sweeper = new Sweeper(writing, keydirUpdater, System::nanoTime);
         this.checkpoints = new Checkpoints(
-                directory, manifestEditor, writeQueue, log, sealer, snapshots, liveBlobs, load::await, health);
+                directory, manifestEditor, writeQueue, log, sealer, snapshots, liveBlobs, load::await, errorHandler);
         CompressionPolicy compression = new CompressionPolicy(options, directory, segments);
         MergeInputs inputs =
                 new MergeInputs(segments, sizing, space, reclaimer, manifestEditor.retention(), compression);
@@ -211,16 +211,22 @@ public final class StoreComponents {
         this.changes = new StoreChanges.Store(
                 manifestEditor.storeId(),
                 new WriterChangeSource(
-                        reads, snapshots::published, log, writeQueue::force, manifestEditor, changeSignal, health),
+                        reads,
+                        snapshots::published,
+                        log,
+                        writeQueue::force,
+                        manifestEditor,
+                        changeSignal,
+                        errorHandler),
                 reads,
                 reading.hash(),
                 reading.blobs(),
                 clock,
                 events);
         this.report = new StatsReport(counters, load::report);
-        this.healthReport = new HealthReport(directory.path(), health, space, segments);
+        this.healthReport = new HealthReport(directory.path(), errorHandler, space, segments);
         this.statsFile = new StatsFile(
-                directory, () -> load.isComplete() ? stats() : null, space::roomForOptionalFile, health, inline);
+                directory, () -> load.isComplete() ? stats() : null, space::roomForOptionalFile, errorHandler, inline);
     }
 
     /**
@@ -237,7 +243,7 @@ public final class StoreComponents {
     private long sweep() {
         load.await(); // this also holds back merges, since the merge thread sweeps before it plans
         long next = sweeper.sweep();
-        if (liveBlobs.anyUnreferenced() && !health.failed()) {
+        if (liveBlobs.anyUnreferenced() && !errorHandler.failed()) {
             // Blobs have expired. The write leader deletes their files after an fsync.
             writeQueue.force();
         }

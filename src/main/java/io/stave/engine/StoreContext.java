@@ -19,7 +19,7 @@ record StoreContext(
         Options options,
         EventDispatcher events,
         boolean inline,
-        BackgroundErrorHandler health,
+        BackgroundErrorHandler errorHandler,
         ReaderEpoch epoch,
         Reclaimer reclaimer,
         KeydirHandle keydirHandle,
@@ -27,11 +27,13 @@ record StoreContext(
 
     static StoreContext of(
             StoreDirectory directory, Options options, EventDispatcher events, boolean inline, long eagerKeys) {
-        BackgroundErrorHandler health = new BackgroundErrorHandler(events::stopped, new StoreLog(directory.path()));
+        BackgroundErrorHandler errorHandler =
+                new BackgroundErrorHandler(events::stopped, new StoreLog(directory.path()));
         ReaderEpoch epoch = new ReaderEpoch();
-        Reclaimer reclaimer = new Reclaimer(epoch, health, inline);
+        Reclaimer reclaimer = new Reclaimer(epoch, errorHandler, inline);
         KeydirHandle keydirHandle = KeydirHandle.of(options.keydir(), directory, reclaimer::retire);
-        return new StoreContext(directory, options, events, inline, health, epoch, reclaimer, keydirHandle, eagerKeys);
+        return new StoreContext(
+                directory, options, events, inline, errorHandler, epoch, reclaimer, keydirHandle, eagerKeys);
     }
 
     KeydirLoad.Settings loadSettings() {

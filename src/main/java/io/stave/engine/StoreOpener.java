@@ -33,13 +33,13 @@ public final class StoreOpener {
             throws IOException {
         checkDependencies(options);
         EventDispatcher events = new EventDispatcher(directory.path(), options.listener(), inline);
-        Object begun = events.beginOpen();
+        Object jfrEvent = events.beginOpen();
         try {
             StoreComponents components = open(StoreContext.of(directory, options, events, inline, eagerKeys));
-            events.opened(begun, components.load.report());
+            events.opened(jfrEvent, components.load.report());
             return components;
         } catch (IOException | RuntimeException | Error e) {
-            events.notOpened(begun, e);
+            events.notOpened(jfrEvent, e);
             events.close();
             throw e;
         }

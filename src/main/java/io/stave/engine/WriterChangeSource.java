@@ -29,8 +29,8 @@ final class WriterChangeSource implements ChangeSource {
     private final ManifestEditor manifestEditor;
     private final ChangeRetention retention;
     private final ChangeSignal changeSignal;
-    private final BackgroundErrorHandler health;
-    private final StoreLog storeLog;
+    private final BackgroundErrorHandler errorHandler;
+    private final StoreLog logger;
 
     /** {@code published} supplies the highest sequence that is visible to readers. */
     WriterChangeSource(
@@ -40,7 +40,7 @@ final class WriterChangeSource implements ChangeSource {
             Runnable sync,
             ManifestEditor manifestEditor,
             ChangeSignal signal,
-            BackgroundErrorHandler health) {
+            BackgroundErrorHandler errorHandler) {
         this.reads = reads;
         this.published = published;
         this.log = log;
@@ -48,8 +48,8 @@ final class WriterChangeSource implements ChangeSource {
         this.manifestEditor = manifestEditor;
         this.retention = manifestEditor.retention();
         this.changeSignal = signal;
-        this.health = health;
-        this.storeLog = new StoreLog(reads.directory().path());
+        this.errorHandler = errorHandler;
+        this.logger = new StoreLog(reads.directory().path());
     }
 
     @Override
@@ -64,8 +64,8 @@ final class WriterChangeSource implements ChangeSource {
             manifestEditor.noteFollowed();
         } catch (StaveException e) {
             // At worst, a follower is rejected after a crash.
-            health.notReported(e);
-            storeLog.debug("could not record change feed activity in the MANIFEST", e);
+            errorHandler.notReported(e);
+            logger.debug("could not record change feed activity in the MANIFEST", e);
         }
     }
 
@@ -124,7 +124,7 @@ final class WriterChangeSource implements ChangeSource {
 
     @Override
     public History history() {
-        if (manifestEditor.epochPending() && !health.failed()) {
+        if (manifestEditor.epochPending() && !errorHandler.failed()) {
             installManifest();
         }
         return manifestEditor.history();
@@ -132,7 +132,7 @@ final class WriterChangeSource implements ChangeSource {
 
     @Override
     public void sync() {
-        if (!health.failed()) {
+        if (!errorHandler.failed()) {
             sync.run();
         }
     }

@@ -65,7 +65,7 @@ public final class StoreInternals {
                         parts.writeQueue::force,
                         parts.manifestEditor,
                         parts.changeSignal,
-                        parts.health),
+                        parts.errorHandler),
                 parts.reads,
                 parts.changes.hash(),
                 parts.changes.blobs(),

@@ -91,7 +91,7 @@ final class BlobsInspector {
         try {
             UploadJournal.State state = UploadJournal.read(directory, id);
             uploads.add(new BlobFindings.PendingUpload(
-                    id, Instant.ofEpochMilli(state.begun()), state.chunks().size(), state.bytes()));
+                    id, Instant.ofEpochMilli(state.createdAt()), state.chunks().size(), state.bytes()));
         } catch (NoSuchFileException | CorruptionException e) {
             return; // being created or finished, or left incomplete by a crash before its id was returned
         }

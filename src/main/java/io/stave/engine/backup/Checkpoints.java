@@ -43,7 +43,7 @@ public final class Checkpoints {
     private final Snapshots snapshots;
     private final LiveBlobs blobs;
     private final Runnable awaitKeydir;
-    private final BackgroundErrorHandler health;
+    private final BackgroundErrorHandler errorHandler;
 
     private final ReentrantLock oneAtATime = new ReentrantLock();
     private volatile boolean closed;
@@ -57,7 +57,7 @@ public final class Checkpoints {
             Snapshots snapshots,
             LiveBlobs blobs,
             Runnable awaitKeydir,
-            BackgroundErrorHandler health) {
+            BackgroundErrorHandler errorHandler) {
         this.awaitKeydir = awaitKeydir;
         this.directory = directory;
         this.manifestEditor = manifestEditor;
@@ -66,7 +66,7 @@ public final class Checkpoints {
         this.sealer = sealer;
         this.snapshots = snapshots;
         this.blobs = blobs;
-        this.health = health;
+        this.errorHandler = errorHandler;
     }
 
     /**
@@ -112,7 +112,7 @@ public final class Checkpoints {
                 }
             });
             StaveException unsealed = sealer.await();
-            health.check();
+            errorHandler.check();
             if (unsealed != null) {
                 throw unsealed;
             }

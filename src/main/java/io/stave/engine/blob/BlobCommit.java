@@ -69,6 +69,6 @@ public final class BlobCommit {
     }
 
     private long write(BlobTarget target, Condition condition, PutExpiry.Put put) {
-        return expiries.write(target.key(), condition.kind, condition.expectedVersion, target.how(), put);
+        return expiries.write(target.key(), condition.kind, condition.expectedVersion, target.writeOptions(), put);
     }
 }

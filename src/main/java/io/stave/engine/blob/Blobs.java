@@ -39,11 +39,11 @@ public final class Blobs {
     private final StoreDirectory directory;
     private final ManifestEditor manifestEditor;
     private final DiskSpace space;
-    private final BackgroundErrorHandler health;
+    private final BackgroundErrorHandler errorHandler;
     private final BlobCommit commit;
     private final Options options;
     private final Uploads uploads;
-    private final StoreLog log;
+    private final StoreLog logger;
     private final ObsoleteFiles obsoleteFiles;
 
     private final Set<OpenBlob> open = ConcurrentHashMap.newKeySet();
@@ -53,17 +53,17 @@ public final class Blobs {
             StoreDirectory directory,
             ManifestEditor manifestEditor,
             DiskSpace space,
-            BackgroundErrorHandler health,
+            BackgroundErrorHandler errorHandler,
             BlobCommit commit,
             Options options) {
         this.directory = directory;
         this.manifestEditor = manifestEditor;
         this.space = space;
-        this.health = health;
+        this.errorHandler = errorHandler;
         this.commit = commit;
         this.options = options;
         this.uploads = new Uploads(this, directory, commit, options);
-        this.log = new StoreLog(directory.path());
+        this.logger = new StoreLog(directory.path());
         this.obsoleteFiles = new ObsoleteFiles(directory);
     }
 
@@ -83,8 +83,8 @@ public final class Blobs {
     }
 
     /** Writes a value as a blob. Returns its version, or 0 if the condition failed. */
-    public long put(KeyBytes key, ByteBuffer value, Condition condition, WriteOptions how) {
-        BlobTarget target = target(key, how);
+    public long put(KeyBytes key, ByteBuffer value, Condition condition, WriteOptions writeOptions) {
+        BlobTarget target = target(key, writeOptions);
         BlobOutput output = create(value.remaining());
         BlobReference blob;
         try (output) {
@@ -103,9 +103,9 @@ public final class Blobs {
     }
 
     /** Opens a streaming writer. */
-    public BlobWriter openWriter(KeyBytes key, WriteOptions how) {
+    public BlobWriter openWriter(KeyBytes key, WriteOptions writeOptions) {
         ensureOpen();
-        return new StreamWriter(this, commit, target(KeyBytes.copyOf(key), how), options.blobChunkLength());
+        return new StreamWriter(this, commit, target(KeyBytes.copyOf(key), writeOptions), options.blobChunkLength());
     }
 
     public BlobUpload beginUpload(KeyBytes key) {
@@ -133,7 +133,7 @@ public final class Blobs {
     }
 
     /** Registers a writer or upload until {@link #ended}. */
-    void begun(OpenBlob blob) {
+    void register(OpenBlob blob) {
         open.add(blob);
         if (closed) {
             blob.leave();
@@ -145,8 +145,8 @@ public final class Blobs {
         open.remove(blob);
     }
 
-    BlobTarget target(KeyBytes key, WriteOptions how) {
-        return new BlobTarget(key, how, Write.durability(how, options));
+    BlobTarget target(KeyBytes key, WriteOptions writeOptions) {
+        return new BlobTarget(key, writeOptions, Write.durability(writeOptions, options));
     }
 
     StoreId storeId() {
@@ -173,7 +173,7 @@ public final class Blobs {
     /** Throws unless the store is open, accepts writes, and has space for {@code bytes}. */
     void admit(long bytes) throws IOException {
         ensureOpen();
-        health.check();
+        errorHandler.check();
         space.checkFile(bytes);
     }
 
@@ -184,7 +184,7 @@ public final class Blobs {
     }
 
     StaveException failed(String doing, IOException e) {
-        return Failures.translate(doing + " in " + directory.path(), e, health);
+        return Failures.translate(doing + " in " + directory.path(), e, errorHandler);
     }
 
     /**
@@ -221,7 +221,7 @@ public final class Blobs {
         try {
             file.close();
         } catch (IOException e) {
-            log.debug("a blob file could not be closed", e);
+            logger.debug("a blob file could not be closed", e);
         }
     }
 

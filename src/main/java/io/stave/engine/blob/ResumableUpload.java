@@ -113,21 +113,21 @@ final class ResumableUpload implements BlobUpload, Blobs.OpenBlob {
     }
 
     @Override
-    public long commit(WriteOptions how) {
-        return commit(Condition.NONE, how);
+    public long commit(WriteOptions writeOptions) {
+        return commit(Condition.NONE, writeOptions);
     }
 
     @Override
-    public long commitIf(long expectedVersion, WriteOptions how) {
-        return commit(Condition.version(expectedVersion), how);
+    public long commitIf(long expectedVersion, WriteOptions writeOptions) {
+        return commit(Condition.version(expectedVersion), writeOptions);
     }
 
-    private synchronized long commit(Condition condition, WriteOptions how) {
+    private synchronized long commit(Condition condition, WriteOptions writeOptions) {
         ensureActive();
         long length = checkedLength();
         try {
             blobs.admit(0);
-            long version = commit.refer(blobs.target(key, how), output.finish(length), condition);
+            long version = commit.refer(blobs.target(key, writeOptions), output.finish(length), condition);
             if (version != 0) {
                 uploads.ending(this);
                 closeFiles();

@@ -44,7 +44,7 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
         this.target = target;
         this.chunkLength = chunkLength;
         this.buffer = ByteBuffer.allocate(Math.min(INITIAL_CAPACITY, chunkLength));
-        blobs.begun(this);
+        blobs.register(this);
     }
 
     @Override
@@ -190,11 +190,11 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
 
     @Override
     public synchronized void abort() {
-        BlobOutput begun = output;
-        if (begun != null) {
+        BlobOutput started = output;
+        if (started != null) {
             output = null;
-            blobs.close(begun);
-            blobs.delete(begun.id());
+            blobs.close(started);
+            blobs.delete(started.id());
         }
         end();
     }

@@ -30,7 +30,7 @@ final class Uploads {
     private final StoreDirectory directory;
     private final BlobCommit commit;
     private final Options options;
-    private final StoreLog log;
+    private final StoreLog logger;
 
     // Concurrent, because a finishing upload holds its own lock and must not take this object's: begin and resume take
     // the two in the opposite order.
@@ -44,7 +44,7 @@ final class Uploads {
         this.directory = directory;
         this.commit = commit;
         this.options = options;
-        this.log = new StoreLog(directory.path());
+        this.logger = new StoreLog(directory.path());
     }
 
     /** Starts an upload, which is durable when this returns. */
@@ -53,14 +53,14 @@ final class Uploads {
         BlobOutput output = blobs.create(0);
         long id = output.id();
         byte[] itsKey = key.array();
-        long begun = options.clock().millis();
+        long createdAt = options.clock().millis();
         try {
             // Sync before creating the journal, so that every resumable upload has a header.
             output.force();
             UploadJournal journal =
-                    UploadJournal.create(directory, blobs.storeId(), id, itsKey, begun, output.chunkLength());
+                    UploadJournal.create(directory, blobs.storeId(), id, itsKey, createdAt, output.chunkLength());
             ResumableUpload upload =
-                    opened(new State(id, itsKey, begun, output.chunkLength(), Map.of(), 0), output, journal);
+                    opened(new State(id, itsKey, createdAt, output.chunkLength(), Map.of(), 0), output, journal);
             forceNames(upload);
             return upload;
         } catch (IOException e) {
@@ -106,7 +106,7 @@ final class Uploads {
     private ResumableUpload opened(State state, BlobOutput output, UploadJournal journal) {
         ResumableUpload upload = new ResumableUpload(this, blobs, commit, state, output, journal);
         open.put(state.id(), upload);
-        blobs.begun(upload);
+        blobs.register(upload);
         return upload;
     }
 
@@ -145,7 +145,7 @@ final class Uploads {
             pending.add(new PendingUpload(
                     state.id(),
                     state.key(),
-                    Instant.ofEpochMilli(state.begun()),
+                    Instant.ofEpochMilli(state.createdAt()),
                     state.chunks().size(),
                     state.bytes()));
         }
@@ -156,7 +156,7 @@ final class Uploads {
     private void deleteOld() {
         long oldest = Blobs.oldestUpload(options);
         for (State state : states()) {
-            if (state.begun() < oldest && isAbandoned(state.id())) {
+            if (state.createdAt() < oldest && isAbandoned(state.id())) {
                 boolean unused = blobs.delete(BlobNames.upload(state.id()));
                 blobs.delete(state.id());
             }
@@ -197,7 +197,7 @@ final class Uploads {
             // The upload is just starting or finishing.
             return;
         } catch (IOException e) {
-            log.warn(
+            logger.warn(
                     BlobNames.upload(id) + " cannot be read: " + e
                             + ". The upload is left unchanged and is not listed; check the disk.",
                     e);

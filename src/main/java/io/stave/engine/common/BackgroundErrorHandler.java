@@ -35,10 +35,12 @@ public final class BackgroundErrorHandler {
         this(stopped, null);
     }
 
-    /** Creates a handler that passes the first failure to {@code stopped} and logs recoverable ones to {@code log}. */
-    public BackgroundErrorHandler(Consumer<Throwable> stopped, @Nullable StoreLog log) {
+    /**
+     * Creates a handler that passes the first failure to {@code stopped} and logs recoverable ones to {@code logger}.
+     */
+    public BackgroundErrorHandler(Consumer<Throwable> stopped, @Nullable StoreLog logger) {
         this.stopped = stopped;
-        this.recoverable = new RecoverableErrors(log, NanoClock.SYSTEM);
+        this.recoverable = new RecoverableErrors(logger, NanoClock.SYSTEM);
     }
 
     /** Failures that do not stop the store. */

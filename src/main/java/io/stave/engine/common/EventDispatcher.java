@@ -35,7 +35,7 @@ public final class EventDispatcher implements AutoCloseable {
     static final int MAX_CORRUPT_LOCATIONS = 1024;
 
     private final String store;
-    private final StoreLog log;
+    private final StoreLog logger;
     private final StoreListener listener;
     private final Worker worker;
     private final AtomicInteger waiting = new AtomicInteger();
@@ -49,7 +49,7 @@ public final class EventDispatcher implements AutoCloseable {
      */
     public EventDispatcher(Path store, StoreListener listener, boolean inline) {
         this.store = store.toString();
-        this.log = new StoreLog(store);
+        this.logger = new StoreLog(store);
         this.listener = listener;
         this.worker = new Worker("stave-notify", new BackgroundErrorHandler(), inline, () -> Worker.UNTIL_WOKEN);
     }
@@ -61,14 +61,14 @@ public final class EventDispatcher implements AutoCloseable {
         return JfrEvents.beginOpen();
     }
 
-    public void opened(@Nullable Object begun, RecoveryReport report) {
-        JfrEvents.endOpen(begun, store, report, null);
-        log.debug(report.describe(), null);
+    public void opened(@Nullable Object jfrEvent, RecoveryReport report) {
+        JfrEvents.endOpen(jfrEvent, store, report, null);
+        logger.debug(report.describe(), null);
     }
 
     /** Reports a failed open. */
-    public void notOpened(@Nullable Object begun, Throwable failure) {
-        JfrEvents.endOpen(begun, store, null, failure);
+    public void notOpened(@Nullable Object jfrEvent, Throwable failure) {
+        JfrEvents.endOpen(jfrEvent, store, null, failure);
         if (failure instanceof CorruptionException damage) {
             corruption(damage);
         }
@@ -81,8 +81,8 @@ public final class EventDispatcher implements AutoCloseable {
 
     /** Reports a new active segment, for which writes were blocked for {@code nanos}. Any previous one is complete. */
     public void rolled(
-            @Nullable Object begun, String segment, @Nullable String previous, long previousLength, long nanos) {
-        JfrEvents.endRoll(begun, store, segment, previous, previousLength);
+            @Nullable Object jfrEvent, String segment, @Nullable String previous, long previousLength, long nanos) {
+        JfrEvents.endRoll(jfrEvent, store, segment, previous, previousLength);
         if (previous != null) {
             enqueue(each -> each.rolled(new StoreListener.Roll(segment, previous, previousLength, nanos)));
         }
@@ -94,8 +94,8 @@ public final class EventDispatcher implements AutoCloseable {
     }
 
     /** Reports the end of a merge, which was cut short if {@code failure} is not null. */
-    public void merged(@Nullable Object begun, boolean background, MergeReport report, @Nullable Throwable failure) {
-        JfrEvents.endMerge(begun, store, background, report, failure);
+    public void merged(@Nullable Object jfrEvent, boolean background, MergeReport report, @Nullable Throwable failure) {
+        JfrEvents.endMerge(jfrEvent, store, background, report, failure);
         if (!report.isEmpty()) {
             enqueue(each -> each.merged(report));
         }
@@ -110,8 +110,8 @@ public final class EventDispatcher implements AutoCloseable {
     }
 
     /** Reports that a segment is synced up to offset {@code to}. */
-    public void forced(@Nullable Object begun, String segment, long to) {
-        JfrEvents.endForce(begun, store, segment, to);
+    public void forced(@Nullable Object jfrEvent, String segment, long to) {
+        JfrEvents.endForce(jfrEvent, store, segment, to);
     }
 
     /** Starts timing an API call. Pass the result to {@link #ended} on the same thread. */
@@ -120,15 +120,15 @@ public final class EventDispatcher implements AutoCloseable {
     }
 
     /** Reports the end of an API call. */
-    public void ended(@Nullable Object begun, String operation) {
-        JfrEvents.endOperation(begun, store, operation);
+    public void ended(@Nullable Object jfrEvent, String operation) {
+        JfrEvents.endOperation(jfrEvent, store, operation);
     }
 
     /** Reports corruption, once per location. Returns its argument for the caller to throw. */
     public CorruptionException corruption(CorruptionException damage) {
         if (damaged.size() < MAX_CORRUPT_LOCATIONS && damaged.add(damage.file() + '@' + damage.offset())) {
             JfrEvents.corruption(store, damage);
-            log.error(String.valueOf(damage.getMessage()), damage.getCause());
+            logger.error(String.valueOf(damage.getMessage()), damage.getCause());
             enqueue(each -> each.corrupted(damage));
         }
         return damage;
@@ -137,7 +137,7 @@ public final class EventDispatcher implements AutoCloseable {
     /** Reports the fatal error that stopped all writes (I8). */
     public void stopped(Throwable failure) {
         JfrEvents.stop(store, failure);
-        log.error(
+        logger.error(
                 "the store has stopped writing: " + failure
                         + ". Reads still work. To recover, close the store, check the disk, and open it again.",
                 failure);
@@ -148,9 +148,9 @@ public final class EventDispatcher implements AutoCloseable {
     public void room(DiskRoom room) {
         JfrEvents.lowDisk(store, room);
         if (room.level() == DiskRoom.Level.AMPLE) {
-            log.info("disk space is sufficient again: " + room.spareBytes() + " bytes are available for puts.");
+            logger.info("disk space is sufficient again: " + room.spareBytes() + " bytes are available for puts.");
         } else {
-            log.warn(
+            logger.warn(
                     "disk space is low: " + room.usableBytes() + " bytes are free, and puts may use "
                             + room.spareBytes() + " bytes. Free disk space, or delete keys and merge.",
                     null);
@@ -173,7 +173,7 @@ public final class EventDispatcher implements AutoCloseable {
             worker.execute(() -> deliver(notice));
         } catch (Throwable e) {
             // The thread could not be started. The queue is delivered with the next event.
-            log.debug("could not start the listener thread", e);
+            logger.debug("could not start the listener thread", e);
         }
     }
 
@@ -182,14 +182,15 @@ public final class EventDispatcher implements AutoCloseable {
         try {
             notice.accept(listener);
         } catch (Throwable e) {
-            log.warn(
+            logger.warn(
                     "the listener threw " + e
                             + ". The store is unaffected, but the listener may have missed this event.",
                     e);
         }
         int lost = dropped.getAndSet(0);
         if (lost > 0) {
-            log.warn("the listener was too slow; dropped " + lost + " events. Move slow work to another thread.", null);
+            logger.warn(
+                    "the listener was too slow; dropped " + lost + " events. Move slow work to another thread.", null);
         }
     }
 

@@ -79,14 +79,14 @@ public final class ExpiryClock {
     }
 
     /** Returns the expiry of a put with these options, or {@link RecordFormat#NO_EXPIRY}. */
-    public long expiry(WriteOptions how) {
-        return how.timeToLive() == null ? millis(how.expiry()) : expiry(how, now());
+    public long expiry(WriteOptions writeOptions) {
+        return writeOptions.timeToLive() == null ? millis(writeOptions.expiry()) : expiry(writeOptions, now());
     }
 
     /** Returns the expiry of a put whose time to live starts at {@code from}. */
-    public long expiry(WriteOptions how, long from) {
-        Duration timeToLive = how.timeToLive();
-        return timeToLive == null ? millis(how.expiry()) : storable(sum(from, ceil(timeToLive)));
+    public long expiry(WriteOptions writeOptions, long from) {
+        Duration timeToLive = writeOptions.timeToLive();
+        return timeToLive == null ? millis(writeOptions.expiry()) : storable(sum(from, ceil(timeToLive)));
     }
 
     /** Converts an instant to the stored expiry, rounding down and clamping to the representable range. */

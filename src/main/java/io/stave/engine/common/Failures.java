@@ -23,9 +23,9 @@ public final class Failures {
      *
      * @param doing the operation, as a clause such as "appending to …"
      */
-    public static StaveException translate(String doing, IOException e, BackgroundErrorHandler health) {
+    public static StaveException translate(String doing, IOException e, BackgroundErrorHandler errorHandler) {
         if (e instanceof ForceFailedException || e instanceof LockLostException) {
-            return health.stop(e);
+            return errorHandler.stop(e);
         }
         return e instanceof NoSpaceException ? new StoreFullException(doing, e) : other(doing, e);
     }

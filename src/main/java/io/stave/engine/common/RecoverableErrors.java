@@ -57,7 +57,7 @@ public final class RecoverableErrors {
     /** How long a failure is considered current if the work is not retried. */
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private final @Nullable StoreLog log;
+    private final @Nullable StoreLog logger;
     private final NanoClock clock;
 
     // Guarded by this.
@@ -69,8 +69,8 @@ public final class RecoverableErrors {
 
     private record Failing(String message, long latest, boolean logged) {}
 
-    RecoverableErrors(@Nullable StoreLog log, NanoClock clock) {
-        this.log = log;
+    RecoverableErrors(@Nullable StoreLog logger, NanoClock clock) {
+        this.logger = logger;
         this.clock = clock;
     }
 
@@ -87,11 +87,11 @@ public final class RecoverableErrors {
         }
         failing.put(work, new Failing(message, now, shouldLog || (before != null && before.logged)));
         any = true;
-        if (log != null) {
+        if (logger != null) {
             if (shouldLog) {
-                log.warn(message, null);
+                logger.warn(message, null);
             }
-            log.debug(work.begins, cause);
+            logger.debug(work.begins, cause);
         }
     }
 
@@ -104,8 +104,8 @@ public final class RecoverableErrors {
     private synchronized void ended(Work work) {
         Failing before = failing.remove(work);
         any = !failing.isEmpty();
-        if (log != null && before != null && before.logged) {
-            log.info(work.ends + ".");
+        if (logger != null && before != null && before.logged) {
+            logger.info(work.ends + ".");
         }
     }
 

@@ -15,7 +15,7 @@ public final class StoreLog {
      * Created eagerly at the first open, although that is slow, because it cannot be created once the process has run
      * out of file descriptors.
      */
-    private static final System.Logger LOG = System.getLogger("io.stave");
+    private static final System.Logger LOGGER = System.getLogger("io.stave");
 
     private final Path store;
 
@@ -28,7 +28,8 @@ public final class StoreLog {
      * file descriptors have run out. This takes about 20 ms, so it is kept off the open path.
      */
     public static void prepare() {
-        boolean unused = LOG.isLoggable(Level.WARNING) && ZoneId.systemDefault().getRules() != null;
+        boolean unused =
+                LOGGER.isLoggable(Level.WARNING) && ZoneId.systemDefault().getRules() != null;
     }
 
     /** Logs data loss, or a failure that needs operator action. */
@@ -51,8 +52,8 @@ public final class StoreLog {
 
     private void log(Level level, String message, @Nullable Throwable cause) {
         try {
-            if (LOG.isLoggable(level)) {
-                LOG.log(level, store + ": " + message, cause);
+            if (LOGGER.isLoggable(level)) {
+                LOGGER.log(level, store + ": " + message, cause);
             }
         } catch (Throwable e) {
             // Logging can fail for lack of memory or file descriptors. That must not affect the store.

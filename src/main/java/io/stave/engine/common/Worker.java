@@ -21,7 +21,7 @@ public final class Worker implements Executor, AutoCloseable {
 
     private final String name;
     private final LongSupplier duty;
-    private final BackgroundErrorHandler health;
+    private final BackgroundErrorHandler errorHandler;
     private final boolean inline;
     private final ConcurrentLinkedQueue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final Loop loop = new Loop();
@@ -39,9 +39,9 @@ public final class Worker implements Executor, AutoCloseable {
      * @param inline whether to run tasks and the duty on the calling thread, for deterministic simulation
      * @param duty recurring work; returns the delay in nanoseconds until its next run
      */
-    public Worker(String name, BackgroundErrorHandler health, boolean inline, LongSupplier duty) {
+    public Worker(String name, BackgroundErrorHandler errorHandler, boolean inline, LongSupplier duty) {
         this.name = name;
-        this.health = health;
+        this.errorHandler = errorHandler;
         this.inline = inline;
         this.duty = duty;
     }
@@ -105,7 +105,7 @@ public final class Worker implements Executor, AutoCloseable {
     /** Ignores the exception that an agent throws to terminate normally. */
     private void failed(Throwable failure) {
         if (!(failure instanceof AgentTerminationException)) {
-            health.fail(failure);
+            errorHandler.fail(failure);
         }
     }
 
@@ -172,8 +172,8 @@ public final class Worker implements Executor, AutoCloseable {
                     task.run();
                 }
             } catch (Throwable e) {
-                health.fail(e);
-                health.notReported(e);
+                errorHandler.fail(e);
+                errorHandler.notReported(e);
             }
             boolean unused = Thread.interrupted();
             if (task == null && closing && tasks.isEmpty()) {

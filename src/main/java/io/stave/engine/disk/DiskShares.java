@@ -11,10 +11,10 @@ import java.util.List;
  * @param merge for a merge's output, its hint and a MANIFEST
  * @param deletes for tombstones
  * @param hints for hints that have yet to be written
- * @param hintUnderWay for the hint that is being written for a sealed segment
+ * @param hintInFlight for the hint that is being written for a sealed segment
  * @param margin for partially filled blocks and the STATS file
  */
-record DiskShares(long merge, long deletes, long hints, long hintUnderWay, long margin) {
+record DiskShares(long merge, long deletes, long hints, long hintInFlight, long margin) {
 
     /** An extra 1/N of the merge output is reserved for its hint and for records that turn out to be longer. */
     static final int HINT_SHARE = 4;
@@ -43,7 +43,7 @@ record DiskShares(long merge, long deletes, long hints, long hintUnderWay, long 
 
     /** Computes the shares for a store with these segments, allowing for a running merge round. */
     static DiskShares of(
-            LiveSegments segments, SegmentSizing sizing, long volume, MergeSpace round, long hintUnderWay) {
+            LiveSegments segments, SegmentSizing sizing, long volume, MergeSpace round, long hintInFlight) {
         long length = sizing.now();
         long maxBytes = volume / VOLUME_SHARES;
         long deletes = Math.min(Math.max(length / DELETES_SHARE, MIN_DELETE_BYTES), maxBytes / DELETES_SHARE);
@@ -58,7 +58,7 @@ record DiskShares(long merge, long deletes, long hints, long hintUnderWay, long 
                 Math.max(0, Math.min(merge, maxBytes - deletes) - round.lent()) + round.pendingBytes(),
                 deletes,
                 hints,
-                hintUnderWay,
+                hintInFlight,
                 Math.min(MARGIN, volume / MARGIN_VOLUME_SHARES));
     }
 
@@ -89,6 +89,6 @@ record DiskShares(long merge, long deletes, long hints, long hintUnderWay, long 
      * of their share.
      */
     long floorForDeletes() {
-        return merge + Math.max(hintUnderWay, Math.min(hints, deletes / 2));
+        return merge + Math.max(hintInFlight, Math.min(hints, deletes / 2));
     }
 }

@@ -51,7 +51,7 @@ public final class DiskSpace {
     private final Reserve file;
     private final Runnable refusal;
     private final EventDispatcher events;
-    private final StoreLog log;
+    private final StoreLog logger;
     private final MergeSpace round;
 
     /** Bytes that may be appended before free space is checked again. */
@@ -75,7 +75,7 @@ public final class DiskSpace {
     private final AtomicReference<DiskRoom.Level> reportedLevel = new AtomicReference<>(DiskRoom.Level.AMPLE);
 
     /** The length of the hint that is being written for a sealed segment. */
-    private volatile long hintUnderWay;
+    private volatile long hintInFlight;
 
     /** The lowest free space observed, including the blocks reserved for root. */
     private final AtomicLong minFree = new AtomicLong(Long.MAX_VALUE);
@@ -98,12 +98,12 @@ public final class DiskSpace {
         this.file = file;
         this.refusal = refusal;
         this.events = events;
-        this.log = new StoreLog(directory.path());
+        this.logger = new StoreLog(directory.path());
         this.round = new MergeSpace(directory);
     }
 
     private DiskShares shares() {
-        return DiskShares.of(segments, sizing, file.volumeBytes(), round, hintUnderWay);
+        return DiskShares.of(segments, sizing, file.volumeBytes(), round, hintInFlight);
     }
 
     /** The space accounting of the running merge round. */
@@ -271,7 +271,7 @@ public final class DiskSpace {
      * the merge share. Only one hint may be pending at a time.
      */
     public boolean makeRoomForHint(long bytes) throws IOException {
-        hintUnderWay = bytes; // first, or deletes could claim the same space
+        hintInFlight = bytes; // first, or deletes could claim the same space
         boolean fits = file.all() + rootReservedBytes() - bytes >= shares().merge();
         if (fits) {
             makeRoom(bytes);
@@ -284,14 +284,14 @@ public final class DiskSpace {
      * fuller at open. It fits if all shares except the margin are available.
      */
     public boolean makeRoomForMissingHint(long bytes) throws IOException {
-        hintUnderWay = bytes;
+        hintInFlight = bytes;
         DiskShares shares = shares();
         return file.all() >= shares.floorForPuts() - shares.margin();
     }
 
     /** Releases the reservation for a hint that was written or abandoned. */
     public void hintEnded() {
-        hintUnderWay = 0;
+        hintInFlight = 0;
     }
 
     /** Frees space from the reserve file, if it has any, for merge output that is about to be written. Merges only. */
@@ -372,7 +372,7 @@ public final class DiskSpace {
             }
             lent = tight && file.bytes() < shares.reserve();
         } catch (IOException e) {
-            log.debug("could not determine the free disk space", e);
+            logger.debug("could not determine the free disk space", e);
         }
     }
 

@@ -10,13 +10,13 @@ public final class GarbageThreshold {
 
     private GarbageThreshold() {}
 
-    /** The garbage at which merging starts. The ratio threshold is at least {@code few} bytes. */
-    public static long forMerging(MergePolicy policy, long total, long few) {
-        return Math.min(policy.deadBytes(), Math.max(few, (long) Math.ceil(policy.deadRatio() * total)));
+    /** The garbage at which merging starts. The ratio threshold is at least {@code minGarbage} bytes. */
+    public static long forMerging(MergePolicy policy, long total, long minGarbage) {
+        return Math.min(policy.deadBytes(), Math.max(minGarbage, (long) Math.ceil(policy.deadRatio() * total)));
     }
 
     /** The garbage above which writers are throttled. */
-    static long forThrottling(MergePolicy policy, long total, long few) {
-        return Math.max(forMerging(policy, total, few), Math.min(policy.deadBytes(), MIN_THROTTLE_BYTES));
+    static long forThrottling(MergePolicy policy, long total, long minGarbage) {
+        return Math.max(forMerging(policy, total, minGarbage), Math.min(policy.deadBytes(), MIN_THROTTLE_BYTES));
     }
 }

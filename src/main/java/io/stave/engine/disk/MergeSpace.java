@@ -42,9 +42,9 @@ public final class MergeSpace {
     }
 
     /** Begins a round with these inputs. */
-    public synchronized void begin(List<Segment> begun) {
+    public synchronized void begin(List<Segment> selected) {
         end();
-        for (Segment input : begun) {
+        for (Segment input : selected) {
             inputs.put(input.id(), onDisk(input));
         }
         bytesToFree = inputs.values().stream().mapToLong(Long::longValue).sum();

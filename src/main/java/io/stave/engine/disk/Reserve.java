@@ -31,7 +31,7 @@ public final class Reserve {
     private static final int BLOCK = 4096;
 
     private final StoreDirectory directory;
-    private final StoreLog log;
+    private final StoreLog logger;
     private final long volume;
 
     // Guarded by this; the length may also be read without the lock.
@@ -40,7 +40,7 @@ public final class Reserve {
 
     private Reserve(StoreDirectory directory, long volume, long length) {
         this.directory = directory;
-        this.log = new StoreLog(directory.path());
+        this.logger = new StoreLog(directory.path());
         this.volume = volume;
         this.length = length;
     }
@@ -95,7 +95,7 @@ public final class Reserve {
             length += piece;
             return true;
         } catch (IOException e) {
-            log.debug(NAME + " could not be extended", e);
+            logger.debug(NAME + " could not be extended", e);
             cut(length);
             return false;
         }
@@ -136,14 +136,14 @@ public final class Reserve {
                 return;
             }
         } catch (IOException e) {
-            log.debug(NAME + " could not be truncated; deleting it", e);
+            logger.debug(NAME + " could not be truncated; deleting it", e);
         }
         length = 0;
         close();
         try {
             directory.delete(NAME);
         } catch (IOException e) {
-            log.warn(
+            logger.warn(
                     NAME + " could not be deleted to make room: " + e
                             + ". Check the disk, and delete the file once the store is closed.",
                     e);
@@ -159,7 +159,7 @@ public final class Reserve {
                 open.close();
             }
         } catch (IOException e) {
-            log.debug(NAME + " could not be closed", e);
+            logger.debug(NAME + " could not be closed", e);
         }
     }
 }

@@ -42,9 +42,9 @@ public final class JfrEvents {
 
     /** Exactly one of {@code report} and {@code failure} is null. */
     public static void endOpen(
-            @Nullable Object begun, String store, @Nullable RecoveryReport report, @Nullable Throwable failure) {
-        if (begun != null) {
-            Recorder.endOpen(begun, store, report, failure);
+            @Nullable Object jfrEvent, String store, @Nullable RecoveryReport report, @Nullable Throwable failure) {
+        if (jfrEvent != null) {
+            Recorder.endOpen(jfrEvent, store, report, failure);
         }
     }
 
@@ -53,9 +53,9 @@ public final class JfrEvents {
     }
 
     public static void endRoll(
-            @Nullable Object begun, String store, String segment, @Nullable String previous, long previousLength) {
-        if (begun != null) {
-            Recorder.endRoll(begun, store, segment, previous, previousLength);
+            @Nullable Object jfrEvent, String store, String segment, @Nullable String previous, long previousLength) {
+        if (jfrEvent != null) {
+            Recorder.endRoll(jfrEvent, store, segment, previous, previousLength);
         }
     }
 
@@ -65,9 +65,13 @@ public final class JfrEvents {
 
     /** {@code failure} is non-null if the merge was cut short. */
     public static void endMerge(
-            @Nullable Object begun, String store, boolean background, MergeReport report, @Nullable Throwable failure) {
-        if (begun != null) {
-            Recorder.endMerge(begun, store, background, report, failure);
+            @Nullable Object jfrEvent,
+            String store,
+            boolean background,
+            MergeReport report,
+            @Nullable Throwable failure) {
+        if (jfrEvent != null) {
+            Recorder.endMerge(jfrEvent, store, background, report, failure);
         }
     }
 
@@ -76,9 +80,9 @@ public final class JfrEvents {
         return recording() ? Recorder.beginForce(from) : null;
     }
 
-    public static void endForce(@Nullable Object begun, String store, String segment, long to) {
-        if (begun != null) {
-            Recorder.endForce(begun, store, segment, to);
+    public static void endForce(@Nullable Object jfrEvent, String store, String segment, long to) {
+        if (jfrEvent != null) {
+            Recorder.endForce(jfrEvent, store, segment, to);
         }
     }
 
@@ -86,9 +90,9 @@ public final class JfrEvents {
         return recording() ? Recorder.beginOperation() : null;
     }
 
-    public static void endOperation(@Nullable Object begun, String store, String operation) {
-        if (begun != null) {
-            Recorder.endOperation(begun, store, operation);
+    public static void endOperation(@Nullable Object jfrEvent, String store, String operation) {
+        if (jfrEvent != null) {
+            Recorder.endOperation(jfrEvent, store, operation);
         }
     }
 

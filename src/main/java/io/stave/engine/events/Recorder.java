@@ -26,8 +26,8 @@ final class Recorder {
         return event;
     }
 
-    static void endOpen(Object begun, String store, @Nullable RecoveryReport report, @Nullable Throwable failure) {
-        OpenEvent event = (OpenEvent) begun;
+    static void endOpen(Object started, String store, @Nullable RecoveryReport report, @Nullable Throwable failure) {
+        OpenEvent event = (OpenEvent) started;
         event.end();
         if (!event.shouldCommit()) {
             return;
@@ -56,8 +56,8 @@ final class Recorder {
         return event;
     }
 
-    static void endRoll(Object begun, String store, String segment, @Nullable String previous, long previousLength) {
-        RollEvent event = (RollEvent) begun;
+    static void endRoll(Object started, String store, String segment, @Nullable String previous, long previousLength) {
+        RollEvent event = (RollEvent) started;
         event.end();
         if (event.shouldCommit()) {
             event.store = store;
@@ -78,8 +78,8 @@ final class Recorder {
     }
 
     static void endMerge(
-            Object begun, String store, boolean background, MergeReport report, @Nullable Throwable failure) {
-        MergeEvent event = (MergeEvent) begun;
+            Object started, String store, boolean background, MergeReport report, @Nullable Throwable failure) {
+        MergeEvent event = (MergeEvent) started;
         event.end();
         if (event.shouldCommit()) {
             event.store = store;
@@ -107,8 +107,8 @@ final class Recorder {
         return event;
     }
 
-    static void endForce(Object begun, String store, String segment, long to) {
-        ForceEvent event = (ForceEvent) begun;
+    static void endForce(Object started, String store, String segment, long to) {
+        ForceEvent event = (ForceEvent) started;
         event.end();
         if (event.shouldCommit()) {
             event.store = store;
@@ -127,8 +127,8 @@ final class Recorder {
         return event;
     }
 
-    static void endOperation(Object begun, String store, String operation) {
-        SlowOperationEvent event = (SlowOperationEvent) begun;
+    static void endOperation(Object started, String store, String operation) {
+        SlowOperationEvent event = (SlowOperationEvent) started;
         event.end();
         if (event.shouldCommit()) {
             event.store = store;

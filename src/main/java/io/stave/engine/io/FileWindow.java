@@ -38,7 +38,7 @@ public final class FileWindow {
     private int filled;
 
     /** Bytes from this offset onward are retained when the window slides. */
-    private long kept;
+    private long retainFrom;
 
     /** Switches to the first {@code newLimit} bytes of a file, which may be shorter than that. */
     public void open(ReadableFile newFile, long newLimit) {
@@ -46,7 +46,7 @@ public final class FileWindow {
         limit = newLimit;
         start = 0;
         filled = 0;
-        kept = Long.MAX_VALUE;
+        retainFrom = Long.MAX_VALUE;
         buffer = Objects.requireNonNullElse(reusable.get(), EMPTY);
     }
 
@@ -81,7 +81,7 @@ public final class FileWindow {
      * call's offset.
      */
     public void keep(long offset) {
-        kept = offset;
+        retainFrom = offset;
     }
 
     /** Whether the window starts at or before {@code offset}. */
@@ -106,9 +106,10 @@ public final class FileWindow {
 
     private void slide(long offset, int length) throws IOException {
         ReadableFile source = Objects.requireNonNull(file, "open a file first");
-        boolean keeps =
-                kept >= start && kept < offset && offset + length - kept <= Math.max(MAX_KEPT, buffer.capacity());
-        long from = keeps ? kept : offset;
+        boolean keeps = retainFrom >= start
+                && retainFrom < offset
+                && offset + length - retainFrom <= Math.max(MAX_KEPT, buffer.capacity());
+        long from = keeps ? retainFrom : offset;
         ByteBuffer target = bufferFor((int) (offset + length - from), limit - from);
         int stays = from >= start && from < end() ? (int) (end() - from) : 0;
         if (stays > 0) {

@@ -179,10 +179,10 @@ final class ProcessLock implements Closeable {
 
     private static AsynchronousFileChannel open(String key, Path file, Set<StandardOpenOption> options)
             throws IOException {
-        RetainedChannel kept = RETAINED.get(key);
-        if (kept != null && kept.fileKey() != null && kept.fileKey().equals(fileKey(file))) {
+        RetainedChannel retained = RETAINED.get(key);
+        if (retained != null && retained.fileKey() != null && retained.fileKey().equals(fileKey(file))) {
             RETAINED.remove(key);
-            return kept.channel();
+            return retained.channel();
         }
         Set<OpenOption> all = new HashSet<>(options);
         if (WindowsFiles.IS_WINDOWS) {

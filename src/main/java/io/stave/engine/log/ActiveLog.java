@@ -38,7 +38,7 @@ public final class ActiveLog implements AutoCloseable {
     private final StoreDirectory directory;
     private final ManifestEditor manifestEditor;
     private final LiveSegments segments;
-    private final BackgroundErrorHandler health;
+    private final BackgroundErrorHandler errorHandler;
     private final DiskSpace space;
     private final SegmentSizing sizing;
     private final int groupLimit;
@@ -64,7 +64,7 @@ public final class ActiveLog implements AutoCloseable {
         this.directory = store.directory();
         this.manifestEditor = store.manifestEditor();
         this.segments = store.segments();
-        this.health = store.health();
+        this.errorHandler = store.errorHandler();
         this.space = store.space();
         this.sizing = store.sizing();
         this.groupLimit = (int) Math.min(GroupRecords.CAPACITY, Math.max(0, segmentLength - SegmentHeader.LENGTH));
@@ -89,7 +89,7 @@ public final class ActiveLog implements AutoCloseable {
         try {
             space.checkPut(bytes);
         } catch (IOException e) {
-            throw Failures.translate("checking free space in " + directory.path(), e, health);
+            throw Failures.translate("checking free space in " + directory.path(), e, errorHandler);
         }
     }
 
@@ -135,7 +135,7 @@ public final class ActiveLog implements AutoCloseable {
         if (e instanceof NoSpaceException) {
             space.refused();
         }
-        return Failures.translate("appending to " + directory.path(), e, health);
+        return Failures.translate("appending to " + directory.path(), e, errorHandler);
     }
 
     private SegmentAppender appenderFor(GroupRecords group, long bytes) throws IOException {
@@ -170,7 +170,7 @@ public final class ActiveLog implements AutoCloseable {
 
     /** Makes the next segment the active one. */
     private SegmentAppender beginNext(long firstSequence) throws IOException {
-        Object begun = events.beginRoll();
+        Object jfrEvent = events.beginRoll();
         long started = System.nanoTime();
         budget.awaitSealer();
         SegmentAppender last = predecessor;
@@ -185,7 +185,7 @@ public final class ActiveLog implements AutoCloseable {
         hints.begin(appender.segment().id());
         active = appender;
         events.rolled(
-                begun,
+                jfrEvent,
                 appender.segment().name(),
                 last == null ? null : last.segment().name(),
                 lastLength,
@@ -261,12 +261,12 @@ public final class ActiveLog implements AutoCloseable {
     }
 
     private StaveException undo(SegmentAppender appender, long bytes, StaveException failure) {
-        if (!health.failed()) {
+        if (!errorHandler.failed()) {
             try {
                 appender.undo(bytes);
             } catch (IOException e) {
                 failure.addSuppressed(e);
-                return health.stop(failure);
+                return errorHandler.stop(failure);
             }
         }
         return failure;
@@ -327,24 +327,24 @@ public final class ActiveLog implements AutoCloseable {
         try {
             appender.undo(bytes);
         } catch (IOException e) {
-            throw health.stop(e);
+            throw errorHandler.stop(e);
         }
     }
 
     /** Fsyncs everything appended before the call, oldest segment first. A failure stops the store. */
     public void force() {
         for (SegmentAppender appender : unsealed) {
-            Object begun = events.beginForce(appender.forced());
+            Object jfrEvent = events.beginForce(appender.forced());
             long started = System.nanoTime();
             try {
                 if (appender.force()) {
                     forceNanos.add(System.nanoTime() - started);
-                    if (begun != null) {
-                        events.forced(begun, appender.segment().name(), appender.forced());
+                    if (jfrEvent != null) {
+                        events.forced(jfrEvent, appender.segment().name(), appender.forced());
                     }
                 }
             } catch (IOException e) {
-                throw health.stop(e);
+                throw errorHandler.stop(e);
             }
         }
     }

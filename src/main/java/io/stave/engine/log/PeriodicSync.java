@@ -38,7 +38,7 @@ public final class PeriodicSync {
 
     private final ActiveLog log;
     private final Runnable appendSyncMarker;
-    private final BackgroundErrorHandler health;
+    private final BackgroundErrorHandler errorHandler;
     private final ChangeSignal changeSignal;
 
     /** Whether idle detection is enabled. */
@@ -58,14 +58,14 @@ public final class PeriodicSync {
 
     /** Creates the syncer. {@code appendSyncMarker} makes the write leader append a marker. */
     public PeriodicSync(ActiveLog log, Runnable appendSyncMarker, WriteContext store) {
-        BackgroundErrorHandler health = store.health();
+        BackgroundErrorHandler errorHandler = store.errorHandler();
         boolean inline = store.inline();
         this.log = log;
         this.appendSyncMarker = appendSyncMarker;
-        this.health = health;
+        this.errorHandler = errorHandler;
         this.changeSignal = store.signal();
         this.checksIdle = !inline;
-        this.worker = new Worker("stave-force", health, inline, this::workWhenDue);
+        this.worker = new Worker("stave-force", errorHandler, inline, this::workWhenDue);
     }
 
     /** Requests an fsync within {@code nanos}. {@code Long.MAX_VALUE} requests none. */
@@ -165,7 +165,7 @@ public final class PeriodicSync {
             appendSyncMarker.run();
         } catch (StaveException e) {
             // Either the store was closed, which seals everything, or it has stopped, which close must report.
-            health.notReported(e);
+            errorHandler.notReported(e);
         }
     }
 

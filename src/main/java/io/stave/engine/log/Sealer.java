@@ -26,11 +26,11 @@ import org.jspecify.annotations.Nullable;
 public final class Sealer {
 
     private final ObsoleteFiles obsoleteFiles;
-    private final StoreLog log;
+    private final StoreLog logger;
     private final ManifestEditor manifestEditor;
     private final LiveSegments segments;
     private final SegmentHints hints;
-    private final BackgroundErrorHandler health;
+    private final BackgroundErrorHandler errorHandler;
     private final Runnable afterSeal;
     private final Worker worker;
 
@@ -40,13 +40,13 @@ public final class Sealer {
     /** Creates a sealer that runs {@code afterSeal} after each segment. */
     public Sealer(WriteContext store, SegmentHints hints, Runnable afterSeal) {
         this.obsoleteFiles = new ObsoleteFiles(store.directory());
-        this.log = new StoreLog(store.directory().path());
+        this.logger = new StoreLog(store.directory().path());
         this.manifestEditor = store.manifestEditor();
         this.segments = store.segments();
         this.hints = hints;
-        this.health = store.health();
+        this.errorHandler = store.errorHandler();
         this.afterSeal = afterSeal;
-        this.worker = store.worker("stave-seal", hints::makeNextMissing);
+        this.worker = store.worker("stave-seal", hints::rebuildNextMissing);
     }
 
     /**
@@ -60,7 +60,7 @@ public final class Sealer {
         try {
             worker.start();
         } catch (OutOfMemoryError e) {
-            health.recoverable().failed(Work.SEALS, e);
+            errorHandler.recoverable().failed(Work.SEALS, e);
             return CompletableFuture.completedFuture(null);
         }
         CompletableFuture<?> ended = new CompletableFuture<>();
@@ -91,7 +91,7 @@ public final class Sealer {
             worker.execute(() -> left.forEach(obsoleteFiles::delete));
             worker.wake();
         } catch (OutOfMemoryError e) {
-            log.warn("could not start the cleanup thread; retrying when the first segment is sealed", e);
+            logger.warn("could not start the cleanup thread; retrying when the first segment is sealed", e);
         }
     }
 
@@ -115,7 +115,7 @@ public final class Sealer {
 
     private boolean sealOrStop(SegmentAppender appender, Consumer<SegmentAppender> sealed) {
         boolean done = appender.segment().state() != Segment.State.ACTIVE;
-        if (done || health.failed()) {
+        if (done || errorHandler.failed()) {
             return done;
         }
         try {
@@ -128,21 +128,21 @@ public final class Sealer {
             }
             sealed.accept(appender);
             failure = null;
-            health.recoverable().succeeded(Work.SEALS);
+            errorHandler.recoverable().succeeded(Work.SEALS);
             afterSeal.run();
             return true;
         } catch (IOException e) {
-            health.fail(e);
+            errorHandler.fail(e);
             return false;
         } catch (StaveException e) {
-            health.notReported(e);
-            if (health.failed()) {
+            errorHandler.notReported(e);
+            if (errorHandler.failed()) {
                 return false;
             }
             // The MANIFEST could not be installed, perhaps for lack of space. The segment stays unsealed until the next
             // one is submitted, or until recovery.
             failure = e;
-            health.recoverable().failed(Work.SEALS, e);
+            errorHandler.recoverable().failed(Work.SEALS, e);
             return false;
         }
     }

@@ -49,8 +49,8 @@ public final class SegmentHints {
     private final HintBuilder builder;
     private final DiskSpace space;
     private final ObsoleteFiles obsoleteFiles;
-    private final StoreLog log;
-    private final BackgroundErrorHandler health;
+    private final StoreLog logger;
+    private final BackgroundErrorHandler errorHandler;
     private final Queue<Missing> missing = new ConcurrentLinkedQueue<>();
     private volatile boolean ended;
 
@@ -70,8 +70,8 @@ public final class SegmentHints {
         this.current = builder.newBuffer();
         this.space = store.space();
         this.obsoleteFiles = new ObsoleteFiles(directory);
-        this.log = new StoreLog(directory.path());
-        this.health = store.health();
+        this.logger = new StoreLog(directory.path());
+        this.errorHandler = store.errorHandler();
     }
 
     // ---- write leader
@@ -131,11 +131,11 @@ public final class SegmentHints {
     private void attempt(Attempt attempt) {
         try {
             attempt.run();
-            health.recoverable().succeeded(Work.HINTS);
+            errorHandler.recoverable().succeeded(Work.HINTS);
         } catch (ForceFailedException e) {
-            throw health.stop(e);
+            throw errorHandler.stop(e);
         } catch (IOException | CorruptionException | FormatVersionException | OutOfMemoryError e) {
-            health.recoverable().failed(Work.HINTS, e);
+            errorHandler.recoverable().failed(Work.HINTS, e);
         } finally {
             space.hintEnded();
         }
@@ -179,8 +179,8 @@ public final class SegmentHints {
     }
 
     /** Writes the next missing hint. Returns the delay until the next call, like any {@link Worker} duty. */
-    long makeNextMissing() {
-        if (ended || health.failed()) {
+    long rebuildNextMissing() {
+        if (ended || errorHandler.failed()) {
             return Worker.UNTIL_WOKEN;
         }
         Missing next = missing.poll();
@@ -203,7 +203,7 @@ public final class SegmentHints {
         try {
             attempt(() -> build(next));
         } catch (StaveException e) {
-            health.notReported(e);
+            errorHandler.notReported(e);
         } finally {
             next.segment().clearPendingHint();
         }
@@ -236,9 +236,9 @@ public final class SegmentHints {
             try {
                 directory.forceNames();
             } catch (IOException e) {
-                health.fail(e);
+                errorHandler.fail(e);
             } catch (OutOfMemoryError e) {
-                log.debug("could not fsync the directory after writing hints", e);
+                logger.debug("could not fsync the directory after writing hints", e);
             }
         }
     }

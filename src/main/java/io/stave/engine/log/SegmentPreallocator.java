@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
 final class SegmentPreallocator {
 
     private final StoreDirectory directory;
-    private final StoreLog log;
+    private final StoreLog logger;
     private final ManifestEditor manifestEditor;
-    private final BackgroundErrorHandler health;
+    private final BackgroundErrorHandler errorHandler;
     private final Consumer<Mapping> retire;
     private final Worker worker;
 
@@ -41,9 +41,9 @@ final class SegmentPreallocator {
 
     SegmentPreallocator(WriteContext store) {
         this.directory = store.directory();
-        this.log = new StoreLog(directory.path());
+        this.logger = new StoreLog(directory.path());
         this.manifestEditor = store.manifestEditor();
-        this.health = store.health();
+        this.errorHandler = store.errorHandler();
         this.retire = store.retire();
         this.worker = store.worker("stave-roll", () -> Worker.UNTIL_WOKEN);
     }
@@ -93,7 +93,7 @@ final class SegmentPreallocator {
     SegmentAppender get(long predecessor, long baseSequence, long capacity) throws IOException {
         SegmentAppender prepared = next == null ? null : await(next);
         if (prepared == null) {
-            health.check();
+            errorHandler.check();
             next = null;
             prepared = create(predecessor, baseSequence, capacity);
             next = CompletableFuture.completedFuture(prepared);
@@ -125,7 +125,7 @@ final class SegmentPreallocator {
             CompletableFuture<@Nullable SegmentAppender> created, long predecessor, long baseSequence, long capacity) {
         SegmentAppender appender = null;
         try {
-            if (!created.isDone() && !health.failed()) {
+            if (!created.isDone() && !errorHandler.failed()) {
                 appender = tryCreate(predecessor, baseSequence, capacity);
             }
         } finally {
@@ -141,7 +141,7 @@ final class SegmentPreallocator {
         try {
             return create(predecessor, baseSequence, capacity);
         } catch (IOException e) {
-            failedAhead(Failures.translate("creating a segment", e, health));
+            failedAhead(Failures.translate("creating a segment", e, errorHandler));
         } catch (StaveException e) {
             failedAhead(e);
         }
@@ -149,8 +149,8 @@ final class SegmentPreallocator {
     }
 
     private void failedAhead(StaveException e) {
-        health.notReported(e);
-        log.debug("could not preallocate the next segment", e);
+        errorHandler.notReported(e);
+        logger.debug("could not preallocate the next segment", e);
     }
 
     /**
@@ -179,7 +179,7 @@ final class SegmentPreallocator {
         try {
             created.segment().mapping().release();
             created.close();
-            if (!health.failed()) {
+            if (!errorHandler.failed()) {
                 directory.delete(created.segment().name());
             }
         } catch (IOException e) {

@@ -22,7 +22,7 @@ import java.util.function.LongSupplier;
 /**
  * The components shared by the log, the write path and merges. Thread-safe.
  *
- * @param health stops the store when a failure makes writing unsafe (I8)
+ * @param errorHandler stops the store when a failure makes writing unsafe (I8)
  * @param retire releases a replaced mapping once its readers are done
  * @param signal wakes change feed cursors
  * @param inline whether background work runs on the calling threads, for deterministic simulation
@@ -38,7 +38,7 @@ public record WriteContext(
         HintBuilder hints,
         DiskSpace space,
         SegmentSizing sizing,
-        BackgroundErrorHandler health,
+        BackgroundErrorHandler errorHandler,
         Counters counters,
         EventDispatcher events,
         Consumer<Mapping> retire,
@@ -47,6 +47,6 @@ public record WriteContext(
 
     /** Creates a {@link Worker}, whose thread starts on first use. */
     public Worker worker(String name, LongSupplier duty) {
-        return new Worker(name, health, inline, duty);
+        return new Worker(name, errorHandler, inline, duty);
     }
 }

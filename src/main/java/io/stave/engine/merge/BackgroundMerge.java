@@ -62,10 +62,10 @@ public final class BackgroundMerge {
     private final NanoClock clock;
     private final InstantSource wallClock;
     private final LongSupplier sweeper;
-    private final BackgroundErrorHandler health;
+    private final BackgroundErrorHandler errorHandler;
     private final Worker worker;
     private final boolean inline;
-    private final StoreLog log;
+    private final StoreLog logger;
 
     private final Map<Long, TemporaryExclusion> exclusions = new HashMap<>();
     private List<Long> withoutGain = List.of();
@@ -86,13 +86,13 @@ public final class BackgroundMerge {
 
     /** Counts the worker's planning passes. Guarded by its own monitor. */
     private static final class Passes {
-        private long begun;
+        private long started;
         private long ended;
         private long madeRoom;
         private boolean closed;
 
         synchronized void begin() {
-            begun++;
+            started++;
         }
 
         synchronized void madeRoom() {
@@ -138,9 +138,9 @@ public final class BackgroundMerge {
         this.clock = clock;
         this.wallClock = options.clock();
         this.sweeper = sweeper;
-        this.health = store.health();
+        this.errorHandler = store.errorHandler();
         this.inline = store.inline();
-        this.log = new StoreLog(store.directory().path());
+        this.logger = new StoreLog(store.directory().path());
         this.worker = store.worker("stave-merge", this::work);
         this.wakeAfter = sizing.now() / WAKES_PER_SEGMENT;
     }
@@ -157,7 +157,7 @@ public final class BackgroundMerge {
             }
         } catch (IOException e) {
             // The free space is unknown. It is queried again when there is something to merge.
-            log.debug("could not plan a merge at open", e);
+            logger.debug("could not plan a merge at open", e);
         }
     }
 
@@ -183,7 +183,7 @@ public final class BackgroundMerge {
             return true;
         } catch (OutOfMemoryError e) {
             // No memory for the thread; the next call retries.
-            health.recoverable().failed(Work.MERGES, e);
+            errorHandler.recoverable().failed(Work.MERGES, e);
             return false;
         }
     }
@@ -199,7 +199,7 @@ public final class BackgroundMerge {
         boolean interrupted = false;
         synchronized (passes) {
             long before = passes.madeRoom;
-            long next = passes.begun + 1; // a running pass may have planned before the garbage existed
+            long next = passes.started + 1; // a running pass may have planned before the garbage existed
             boolean runs = wakeWorker();
             while (runs && !passes.closed && passes.ended < next && passes.madeRoom == before) {
                 try {
@@ -242,7 +242,7 @@ public final class BackgroundMerge {
     }
 
     private long sweepAndMerge() {
-        if (merger.closed() || health.failed()) {
+        if (merger.closed() || errorHandler.failed()) {
             controller.suspend();
             return Worker.UNTIL_WOKEN;
         }
@@ -253,17 +253,17 @@ public final class BackgroundMerge {
         try {
             long again = Math.min(sweeper.getAsLong(), mergeOrWait());
             wait = 0;
-            health.recoverable().succeeded(Work.MERGES);
+            errorHandler.recoverable().succeeded(Work.MERGES);
             return again;
         } catch (StoreClosedException e) {
             return Worker.UNTIL_WOKEN;
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
-            health.notReported(e);
+            errorHandler.notReported(e);
             if (e instanceof OutOfMemoryError && lastThreads > 1) {
                 // Each thread needs a multiple of the longest value in memory. Use a single thread from now on.
                 maxThreads = 1;
                 lastThreads = 1;
-                log.debug("not enough memory to merge on several threads", e);
+                logger.debug("not enough memory to merge on several threads", e);
                 return 0;
             }
             controller.suspend();
@@ -272,7 +272,7 @@ public final class BackgroundMerge {
     }
 
     private long failed(Throwable failure) {
-        health.recoverable().failed(Work.MERGES, failure);
+        errorHandler.recoverable().failed(Work.MERGES, failure);
         wait = Math.min(MAX_BACKOFF_NANOS, Math.max(MIN_BACKOFF_NANOS, 2 * wait));
         waitUntil = clock.nanos() + wait;
         return wait;

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The state shared by all threads of a merge round. Thread-safe.
  *
  * @param now values that expire at or before this time, in epoch milliseconds, are dropped
- * @param keepBehind deletes and expired values with a higher sequence are retained for the change feed
+ * @param retainAfter deletes and expired values with a higher sequence are retained for the change feed
  * @param dictionary the dictionary of the outputs, or null if they are uncompressed
  * @param cancelled whether the round must stop at its next record
  * @param moved receives the number of bytes read or written, and occasionally 0 during other work
@@ -22,8 +22,8 @@ record MergeContext(
         KeydirUpdater keydirUpdater,
         Writeback writeback,
         long now,
-        long keepBehind,
+        long retainAfter,
         @Nullable Dictionary dictionary,
         BooleanSupplier cancelled,
         LongConsumer moved,
-        StoreLog log) {}
+        StoreLog logger) {}

@@ -139,16 +139,16 @@ public final class MergeInputs {
     }
 
     private List<ManualMergePicker.Candidate> candidates(LongFunction<@Nullable String> refused) {
-        long keepBehind = retainAfter();
+        long retainAfter = retainAfter();
         List<ManualMergePicker.Candidate> candidates = new ArrayList<>();
         for (Segment segment : segments.list()) {
             // Some tombstones may be older, but they are kept until the segment's newest record is old enough too.
-            boolean kept = segment.maxSequence() > keepBehind;
+            boolean retained = segment.maxSequence() > retainAfter;
             candidates.add(new ManualMergePicker.Candidate(
                     segment.stats(),
                     segment.tombstonesEvaluated(),
-                    segment.tombstonesDue() && !kept,
-                    kept,
+                    segment.tombstonesDue() && !retained,
+                    retained,
                     refused.apply(segment.id())));
         }
         return candidates;

@@ -150,7 +150,7 @@ final class MergeJob {
         } catch (IOException | RuntimeException | Error e) {
             // The other threads' failures never reach a caller.
             for (Throwable other : e.getSuppressed()) {
-                context.store().health().notReported(other);
+                context.store().errorHandler().notReported(other);
             }
             throw e;
         }
@@ -162,7 +162,7 @@ final class MergeJob {
             task.run(worker);
             done = true;
         } catch (ForceFailedException e) {
-            context.store().health().fail(e); // even if another thread failed first (I8)
+            context.store().errorHandler().fail(e); // even if another thread failed first (I8)
             throw e;
         } catch (CancellationException e) {
             if (!broken) {

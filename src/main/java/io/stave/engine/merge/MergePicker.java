@@ -67,13 +67,14 @@ final class MergePicker {
     /**
      * The parameters of the selection, other than the segments.
      *
-     * @param few the minimum garbage worth merging, in bytes
+     * @param minGarbage the minimum garbage worth merging, in bytes
      * @param length the target length of a new segment, in bytes
      * @param threads the number of outputs that a round may write in parallel
      * @param room the bytes available for output
      * @param pressure the current disk pressure
      */
-    record Parameters(MergePolicy policy, long few, long length, int threads, long room, DiskPressure pressure) {}
+    record Parameters(
+            MergePolicy policy, long minGarbage, long length, int threads, long room, DiskPressure pressure) {}
 
     /** A mergeable segment and the bytes that merging it would reclaim. */
     private record Input(SegmentStats stats, long gain) {
@@ -176,7 +177,7 @@ final class MergePicker {
     }
 
     private long threshold() {
-        long threshold = GarbageThreshold.forMerging(terms.policy, total, terms.few);
+        long threshold = GarbageThreshold.forMerging(terms.policy, total, terms.minGarbage);
         return terms.threads > 1 ? threshold - threshold / HEAD_START_DIVISOR : threshold;
     }
 

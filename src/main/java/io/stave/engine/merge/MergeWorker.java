@@ -186,7 +186,7 @@ final class MergeWorker {
             if (e == outputFailure || e instanceof ForceFailedException) {
                 throw e;
             }
-            context.log()
+            context.logger()
                     .warn(
                             input.name() + " cannot be read and is skipped by this merge: " + e
                                     + ". It will be retried; check the disk.",
@@ -245,7 +245,7 @@ final class MergeWorker {
             // The rule has not considered this input. Keep scanning to discover any others, then restart the round.
             return true;
         }
-        if (record.sequence() > context.keepBehind() || tombstones.mustKeep(record.sequence())) {
+        if (record.sequence() > context.retainAfter() || tombstones.mustKeep(record.sequence())) {
             return true;
         }
         newestDropped = Math.max(newestDropped, record.sequence());
@@ -340,12 +340,12 @@ final class MergeWorker {
                 throw new StoreClosedException();
             }
             context.store().space().round().copied(made.hintBytes());
-            context.store().health().recoverable().succeeded(Work.HINTS);
+            context.store().errorHandler().recoverable().succeeded(Work.HINTS);
         } catch (ForceFailedException e) {
             throw e;
         } catch (IOException e) {
             context.store().space().round().notCopied(made.hintBytes());
-            context.store().health().recoverable().failed(Work.HINTS, e);
+            context.store().errorHandler().recoverable().failed(Work.HINTS, e);
         }
     }
 
@@ -356,11 +356,11 @@ final class MergeWorker {
             }
             NoSpaceException noSpace =
                     new NoSpaceException(HintFile.name(id), "the remaining space is reserved for merges");
-            context.store().health().recoverable().failed(Work.HINTS, noSpace);
+            context.store().errorHandler().recoverable().failed(Work.HINTS, noSpace);
         } catch (ForceFailedException e) {
             throw e;
         } catch (IOException e) {
-            context.store().health().recoverable().failed(Work.HINTS, e);
+            context.store().errorHandler().recoverable().failed(Work.HINTS, e);
         }
         return false;
     }

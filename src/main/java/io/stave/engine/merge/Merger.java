@@ -71,14 +71,14 @@ public final class Merger {
     private final Reclaimer reclaimer;
     private final MergeInputs inputs;
     private final Snapshots snapshots;
-    private final BackgroundErrorHandler health;
+    private final BackgroundErrorHandler errorHandler;
     private final Counters counters;
     private final Sweeper sweeper;
     private final ExpiryClock clock;
     private final SegmentSizing sizing;
     private final DiskSpace space;
     private final EventDispatcher events;
-    private final StoreLog storeLog;
+    private final StoreLog logger;
     private final Writeback writeback;
 
     private final ReentrantLock merging = new ReentrantLock();
@@ -107,14 +107,14 @@ public final class Merger {
         this.reclaimer = reclaimer;
         this.inputs = inputs;
         this.snapshots = snapshots;
-        this.health = store.health();
+        this.errorHandler = store.errorHandler();
         this.counters = store.counters();
         this.sweeper = sweeper;
         this.clock = store.clock();
         this.sizing = store.sizing();
         this.space = store.space();
         this.events = store.events();
-        this.storeLog = new StoreLog(directory.path());
+        this.logger = new StoreLog(directory.path());
         this.writeback = new Writeback(store);
     }
 
@@ -126,14 +126,14 @@ public final class Merger {
     }
 
     private void reported(MergeCounters merged, boolean background, Runnable merge) {
-        Object begun = events.beginMerge();
+        Object jfrEvent = events.beginMerge();
         try {
             merge.run();
         } catch (RuntimeException | Error e) {
-            events.merged(begun, background, merged.report(), e);
+            events.merged(jfrEvent, background, merged.report(), e);
             throw e;
         }
-        events.merged(begun, background, merged.report(), null);
+        events.merged(jfrEvent, background, merged.report(), null);
     }
 
     private void merge(@Nullable Collection<Long> chosen, MergeCounters merged) {
@@ -159,7 +159,7 @@ public final class Merger {
             }
             count(merged);
         } catch (IOException e) {
-            throw Failures.translate(doing(), e, health);
+            throw Failures.translate(doing(), e, errorHandler);
         } finally {
             end();
             merging.unlock();
@@ -195,7 +195,7 @@ public final class Merger {
             settle();
             count(merged);
         } catch (IOException e) {
-            throw Failures.translate(doing(), e, health);
+            throw Failures.translate(doing(), e, errorHandler);
         } finally {
             end();
             merging.unlock();
@@ -294,7 +294,7 @@ public final class Merger {
                 }
                 throw e;
             } catch (IOException e) {
-                StaveException failure = Failures.translate(doing(), e, health);
+                StaveException failure = Failures.translate(doing(), e, errorHandler);
                 discard(round, copies, failure);
                 throw failure;
             } catch (RuntimeException | Error e) {
@@ -321,7 +321,7 @@ public final class Merger {
                 dictionary,
                 () -> closed,
                 moved,
-                storeLog);
+                logger);
         return new MergeJob(context, sound, segments.list(), sizing.now(), threads);
     }
 
@@ -388,7 +388,7 @@ public final class Merger {
             round.repoint(copies);
             segments.swap(inputs, copies);
         } catch (Throwable e) {
-            throw health.stop(e);
+            throw errorHandler.stop(e);
         }
         for (Segment input : inputs) {
             reclaimer.retire(() -> unlink(input));
@@ -459,7 +459,7 @@ public final class Merger {
             directory.delete(input.name());
             directory.delete(HintFile.name(input.id()));
         } catch (IOException e) {
-            storeLog.warn(
+            logger.warn(
                     input.name() + " is obsolete but could not be deleted: " + e
                             + ". The next open will delete it; check the disk.",
                     e);
@@ -474,7 +474,7 @@ public final class Merger {
         copies.forEach(copy -> copy.mapping().release());
         try {
             round.close(); // first, because it may block on the disk
-            if (!health.failed()) {
+            if (!errorHandler.failed()) {
                 space.round().abandon(round::discard);
             }
         } catch (IOException e) {
@@ -482,7 +482,7 @@ public final class Merger {
                 cause.addSuppressed(e);
             }
             // The leftovers are unlisted, so the next open deletes them.
-            storeLog.debug("outputs of an abandoned merge could not be deleted", e);
+            logger.debug("outputs of an abandoned merge could not be deleted", e);
         }
         space.round().end();
     }
@@ -491,6 +491,6 @@ public final class Merger {
         if (closed) {
             throw new StoreClosedException();
         }
-        health.check();
+        errorHandler.check();
     }
 }

@@ -19,7 +19,7 @@ final class Writeback {
     /** Stands for an fsync that is not pending. */
     static final CompletableFuture<?> NONE = CompletableFuture.completedFuture(null);
 
-    private final BackgroundErrorHandler health;
+    private final BackgroundErrorHandler errorHandler;
     private final Worker worker;
 
     /** An fsync. */
@@ -28,7 +28,7 @@ final class Writeback {
     }
 
     Writeback(WriteContext store) {
-        this.health = store.health();
+        this.errorHandler = store.errorHandler();
         this.worker = store.worker("stave-merge-sync", () -> Worker.UNTIL_WOKEN);
     }
 
@@ -44,8 +44,8 @@ final class Writeback {
             try {
                 sync.run();
             } catch (Throwable e) {
-                health.fail(e);
-                health.notReported(e);
+                errorHandler.fail(e);
+                errorHandler.notReported(e);
             } finally {
                 boolean unused = ended.complete(null);
             }

@@ -160,15 +160,15 @@ final class DeadRanges {
     private static DeadRanges evict(Span[] all) {
         Span[] heaviestFirst = all.clone();
         Arrays.sort(heaviestFirst, (one, other) -> Long.compare(other.weight, one.weight));
-        List<Span> kept = new ArrayList<>();
+        List<Span> retained = new ArrayList<>();
         long keptBytes = 0;
         for (Span span : heaviestFirst) {
             if (keptBytes + span.bytes() <= MAX_BYTES / 4 * 3) {
-                kept.add(span.between(span.from, span.to, span.weight / 2));
+                retained.add(span.between(span.from, span.to, span.weight / 2));
                 keptBytes += span.bytes();
             }
         }
-        kept.sort((one, other) -> compare(one.from, other.from));
-        return new DeadRanges(kept.toArray(Span[]::new), keptBytes);
+        retained.sort((one, other) -> compare(one.from, other.from));
+        return new DeadRanges(retained.toArray(Span[]::new), keptBytes);
     }
 }

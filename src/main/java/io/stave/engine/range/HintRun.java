@@ -26,7 +26,7 @@ final class HintRun extends KeyRun {
     @Override
     boolean seek(Bounds bounds) throws SegmentReplacedException {
         try {
-            return show(walk.seek(bounds.from(), bounds.to(), bounds.descending()));
+            return setCurrent(walk.seek(bounds.from(), bounds.to(), bounds.descending()));
         } catch (BadHintException e) {
             throw owner.hintFailed(e);
         }
@@ -35,7 +35,7 @@ final class HintRun extends KeyRun {
     @Override
     boolean next() throws SegmentReplacedException {
         try {
-            return show(walk.next());
+            return setCurrent(walk.next());
         } catch (BadHintException e) {
             throw owner.hintFailed(e);
         }
@@ -51,7 +51,7 @@ final class HintRun extends KeyRun {
         }
     }
 
-    private boolean show(@Nullable HintCursor entry) {
+    private boolean setCurrent(@Nullable HintCursor entry) {
         if (entry == null) {
             return false;
         }

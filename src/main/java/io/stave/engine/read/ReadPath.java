@@ -128,7 +128,7 @@ public final class ReadPath {
     }
 
     /** Switches reads to {@code next}. Anything that only the previous view refers to can then be retired. */
-    public void show(View next) {
+    public void publish(View next) {
         view = next;
     }
 

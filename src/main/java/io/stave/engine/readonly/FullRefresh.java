@@ -157,14 +157,14 @@ final class FullRefresh {
         for (SyncedPrefix part : parts) {
             UnsealedSegment unsealed = part.unsealed;
             ScanResult result = log.replay(unsealed, part.mapping, part.end, load.visitor(unsealed.id()));
-            unsealed.show(part.end, Math.max(unsealed.lastShown(), result.maxSequence()));
+            unsealed.publish(part.end, Math.max(unsealed.lastPublished(), result.maxSequence()));
             segments.add(Segment.synced(
                     unsealed.header().storeId(),
                     unsealed.id(),
                     part.mapping,
                     unsealed.shown(),
                     result.minSequence(),
-                    unsealed.lastShown()));
+                    unsealed.lastPublished()));
             unsealedScanned++;
             bytesScanned += part.end;
         }

@@ -166,7 +166,7 @@ final class IncrementalRefresh {
         } catch (TooManyChanges e) {
             return false;
         }
-        long last = Math.max(unsealedSegment.lastShown(), result.maxSequence());
+        long last = Math.max(unsealedSegment.lastPublished(), result.maxSequence());
         steps.add(new Step(unsealedSegment, mapping, end, result.minSequence(), last, tombstoneBytes[0]));
         return true;
     }
@@ -200,16 +200,16 @@ final class IncrementalRefresh {
         long version = view.version();
         for (Step step : steps) {
             extendSegment(step, retire);
-            step.unsealedSegment.show(step.end, step.lastSequence);
+            step.unsealedSegment.publish(step.end, step.lastSequence);
             version = Math.max(version, step.lastSequence);
         }
         if (manifestChanged()) {
             updateSegmentStates();
         }
         if (overlay.count() > 0) {
-            reads.show(new ReadPath.View(overlay, view.keydir(), view.segments()));
+            reads.publish(new ReadPath.View(overlay, view.keydir(), view.segments()));
             overlay.applyTo(view.keydir(), view.segments());
-            reads.show(new ReadPath.View(null, view.keydir(), view.segments()));
+            reads.publish(new ReadPath.View(null, view.keydir(), view.segments()));
         }
         return new ReadView(manifest, view.memory(), view.load(), view.segments(), unsealed(), version);
     }

@@ -337,7 +337,7 @@ public final class SecondaryStore {
     private boolean replace(ReadView shown, ReadView loaded) {
         ReadView next = includeDroppedDeletes(loaded).withMinVersion(shown.version());
         completeFrom = completeFrom(next);
-        reads.show(new ReadPath.View(null, next.keydir(), next.segments()));
+        reads.publish(new ReadPath.View(null, next.keydir(), next.segments()));
         view = next;
 
         halfRefreshed = false;

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class BlobInventory {
 
     private final StoreDirectory directory;
-    private final StoreLog log;
+    private final StoreLog logger;
     private final ObsoleteFiles obsoleteFiles;
     private final KeyDirectory keydir;
     private final LiveSegments segments;
@@ -52,7 +52,7 @@ public final class BlobInventory {
     BlobInventory(StoreDirectory directory, KeyDirectory keydir, LiveSegments segments, long oldestUpload)
             throws IOException {
         this.directory = directory;
-        this.log = new StoreLog(directory.path());
+        this.logger = new StoreLog(directory.path());
         this.obsoleteFiles = new ObsoleteFiles(directory);
         this.keydir = keydir;
         this.segments = segments;
@@ -125,7 +125,7 @@ public final class BlobInventory {
                     segment.name(),
                     Integer.toUnsignedLong(location.offset));
         } catch (CorruptionException | StoreIOException e) {
-            log.warn(
+            logger.warn(
                     segment.name() + ": the record at offset " + Integer.toUnsignedLong(location.offset)
                             + " cannot be read, so the blob that it refers to is unknown: " + e.getMessage()
                             + ". Skipping blob cleanup for this open. Restore the key's value and put it again.",
@@ -154,12 +154,12 @@ public final class BlobInventory {
 
     private boolean canBeResumed(long id) {
         try {
-            return UploadJournal.read(directory, id).begun() >= oldestUpload;
+            return UploadJournal.read(directory, id).createdAt() >= oldestUpload;
         } catch (CorruptionException e) {
             // A crash interrupted its creation, before the upload id was returned to the caller.
             return false;
         } catch (IOException e) {
-            log.warn(
+            logger.warn(
                     BlobNames.upload(id) + " cannot be read: " + e
                             + ". The upload is kept, but cannot be resumed until the file is readable. Check the disk.",
                     e);

@@ -72,7 +72,7 @@ public final class LogTailer {
                     : visibleEnds(unsealedSegments, ends);
         }
         long[] synced = syncedEnds(unsealedSegments, manifest, false);
-        if (unsealedSegments.stream().allMatch(unsealed -> unsealed.lastWalked() <= unsealed.lastShown())) {
+        if (unsealedSegments.stream().allMatch(unsealed -> unsealed.lastWalked() <= unsealed.lastPublished())) {
             return synced; // everything appended is already exposed, so the writer's liveness is irrelevant
         }
         Map<Long, Long> ends = abandoned.ends(manifest, false);
@@ -204,7 +204,12 @@ public final class LogTailer {
             throws IOException {
         String name = SegmentNames.segment(unsealed.id());
         ScanResult result = scanner.resume(
-                new MappedFile(name, mapping), unsealed.header(), unsealed.shown(), unsealed.lastShown(), end, visitor);
+                new MappedFile(name, mapping),
+                unsealed.header(),
+                unsealed.shown(),
+                unsealed.lastPublished(),
+                end,
+                visitor);
         if (result.end() != end) {
             throw new CorruptionException(
                     name, result.stoppedAt(), result.expected(), result.actual(), UnsealedLog.ADVICE);

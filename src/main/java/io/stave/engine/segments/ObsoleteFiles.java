@@ -8,11 +8,11 @@ import java.io.IOException;
 public final class ObsoleteFiles {
 
     private final StoreDirectory directory;
-    private final StoreLog log;
+    private final StoreLog logger;
 
     public ObsoleteFiles(StoreDirectory directory) {
         this.directory = directory;
-        this.log = new StoreLog(directory.path());
+        this.logger = new StoreLog(directory.path());
     }
 
     /** Deletes a file and returns whether it is gone. */
@@ -21,7 +21,7 @@ public final class ObsoleteFiles {
             boolean unused = directory.delete(name);
             return true;
         } catch (IOException | OutOfMemoryError e) {
-            log.warn(
+            logger.warn(
                     name + " is obsolete but could not be deleted: " + e
                             + ". The next open will retry; check the disk.",
                     e);

@@ -24,15 +24,15 @@ public final class Reclaimer {
     private final Worker worker;
     private final long closeTimeoutNanos;
 
-    public Reclaimer(ReaderEpoch epoch, BackgroundErrorHandler health, boolean inline) {
-        this(epoch, health, inline, READ_TIMEOUT_NANOS);
+    public Reclaimer(ReaderEpoch epoch, BackgroundErrorHandler errorHandler, boolean inline) {
+        this(epoch, errorHandler, inline, READ_TIMEOUT_NANOS);
     }
 
     /** For tests: sets the time that {@link #close} waits for readers, in nanoseconds. */
-    public Reclaimer(ReaderEpoch epoch, BackgroundErrorHandler health, boolean inline, long closeTimeoutNanos) {
+    public Reclaimer(ReaderEpoch epoch, BackgroundErrorHandler errorHandler, boolean inline, long closeTimeoutNanos) {
         this.epoch = epoch;
         this.closeTimeoutNanos = closeTimeoutNanos;
-        this.worker = new Worker("stave-reclaim", health, inline, this::reclaim);
+        this.worker = new Worker("stave-reclaim", errorHandler, inline, this::reclaim);
     }
 
     /** Runs {@code free} once all current readers have left. */

@@ -14,7 +14,7 @@ public final class UnsealedSegment {
 
     private final SegmentHeader header;
     private long shown = SegmentHeader.LENGTH;
-    private long lastShown;
+    private long lastPublished;
     private long synced;
     private long walked;
     private long lastWalked;
@@ -22,7 +22,7 @@ public final class UnsealedSegment {
     /** Starts with no records visible. */
     public UnsealedSegment(SegmentHeader header) {
         this.header = header;
-        this.lastShown = Math.max(0, header.baseSequence() - 1);
+        this.lastPublished = Math.max(0, header.baseSequence() - 1);
         walkAgain();
     }
 
@@ -40,14 +40,14 @@ public final class UnsealedSegment {
     }
 
     /** The sequence of the last visible record, or less than the header's base sequence if there is none. */
-    public long lastShown() {
-        return lastShown;
+    public long lastPublished() {
+        return lastPublished;
     }
 
     /** Makes the records below {@code end} visible. */
-    public void show(long end, long lastSequence) {
+    public void publish(long end, long lastSequence) {
         shown = end;
-        lastShown = lastSequence;
+        lastPublished = lastSequence;
         if (walked < end) {
             walkAgain();
         }
@@ -84,6 +84,6 @@ public final class UnsealedSegment {
      */
     public void walkAgain() {
         walked = shown;
-        lastWalked = lastShown;
+        lastWalked = lastPublished;
     }
 }

@@ -60,9 +60,9 @@ public final class Snapshots {
     private final ReadPath reads;
     private final long limit;
     private final EventDispatcher events;
-    private final StoreLog log;
+    private final StoreLog logger;
     private final BlobFiles blobs;
-    private final BackgroundErrorHandler health;
+    private final BackgroundErrorHandler errorHandler;
 
     private volatile long published;
     private volatile List<OpenSnapshot> open = List.of();
@@ -92,7 +92,7 @@ public final class Snapshots {
             ReadContext store,
             ReadPath reads,
             Reclaimer reclaimer,
-            BackgroundErrorHandler health,
+            BackgroundErrorHandler errorHandler,
             long limit,
             long published) {
         this.directory = store.directory();
@@ -105,14 +105,14 @@ public final class Snapshots {
         this.blobs = store.blobs();
         this.reads = reads;
         this.reclaimer = reclaimer;
-        this.health = health;
+        this.errorHandler = errorHandler;
         this.limit = limit;
         this.published = published;
-        this.log = new StoreLog(directory.path());
+        this.logger = new StoreLog(directory.path());
     }
 
     StoreLog log() {
-        return log;
+        return logger;
     }
 
     /** Reports corruption found by a cursor. Returns its argument for the caller to throw. */
@@ -130,7 +130,7 @@ public final class Snapshots {
         try {
             barrier.atBarrier(capture);
         } catch (StoreFailedException e) {
-            health.notReported(e);
+            errorHandler.notReported(e);
             if (taken.get() == null) {
                 barrier.atRest(capture);
             }

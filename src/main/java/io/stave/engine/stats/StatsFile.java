@@ -35,11 +35,11 @@ public final class StatsFile {
     private static final long SHARE = 50;
 
     private final StoreDirectory directory;
-    private final StoreLog log;
+    private final StoreLog logger;
     private final RecoverableErrors errors;
     private final Supplier<@Nullable Stats> stats;
     private final LongPredicate room;
-    private final BackgroundErrorHandler health;
+    private final BackgroundErrorHandler errorHandler;
     private final boolean inline;
     private final Worker worker;
 
@@ -57,16 +57,16 @@ public final class StatsFile {
             StoreDirectory directory,
             Supplier<@Nullable Stats> stats,
             LongPredicate room,
-            BackgroundErrorHandler health,
+            BackgroundErrorHandler errorHandler,
             boolean inline) {
         this.directory = directory;
-        this.log = new StoreLog(directory.path());
-        this.errors = health.recoverable();
+        this.logger = new StoreLog(directory.path());
+        this.errors = errorHandler.recoverable();
         this.stats = stats;
         this.room = room;
-        this.health = health;
+        this.errorHandler = errorHandler;
         this.inline = inline;
-        this.worker = new Worker("stave-stats", health, inline, this::replaceWhenDue);
+        this.worker = new Worker("stave-stats", errorHandler, inline, this::replaceWhenDue);
     }
 
     /** Starts the thread. No file is written if the store runs inline or the thread cannot be created. */
@@ -93,7 +93,7 @@ public final class StatsFile {
         try {
             directory.delete(name);
         } catch (IOException | RuntimeException | Error e) {
-            log.debug(name + " could not be deleted", e);
+            logger.debug(name + " could not be deleted", e);
         }
     }
 
@@ -110,7 +110,7 @@ public final class StatsFile {
             }
             errors.succeeded(Work.STATS);
         } catch (LockLostException e) {
-            health.fail(e);
+            errorHandler.fail(e);
         } catch (IOException | RuntimeException | Error e) {
             // The store does not depend on this file.
             errors.failed(Work.STATS, e);

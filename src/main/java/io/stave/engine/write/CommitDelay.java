@@ -69,8 +69,8 @@ final class CommitDelay {
             return;
         }
         long longest = Math.min(forceNanos / 2, MAX_DELAY_NANOS);
-        long begun = clock.nanos();
-        while (present < expected && clock.nanos() - begun < longest) {
+        long start = clock.nanos();
+        while (present < expected && clock.nanos() - start < longest) {
             pause.run();
         }
         boolean worthIt = 2 * (expected - present) <= missing;

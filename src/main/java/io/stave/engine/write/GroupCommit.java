@@ -34,7 +34,7 @@ public final class GroupCommit {
     private final ManifestEditor manifestEditor;
     private final KeydirUpdater keydirUpdater;
     private final ReadPath reads;
-    private final BackgroundErrorHandler health;
+    private final BackgroundErrorHandler errorHandler;
     private final Counters counters;
     private final ChangeSignal changeSignal;
     private final PeriodicSync periodicSync;
@@ -67,7 +67,7 @@ public final class GroupCommit {
         this.manifestEditor = store.manifestEditor();
         this.keydirUpdater = keydirUpdater;
         this.reads = store.reads();
-        this.health = store.health();
+        this.errorHandler = store.errorHandler();
         this.counters = store.counters();
         this.changeSignal = store.signal();
         this.periodicSync = periodicSync;
@@ -81,19 +81,19 @@ public final class GroupCommit {
     @Nullable
     RuntimeException commit(WriteGroup group) {
         try {
-            health.check();
+            errorHandler.check();
             commitChecked(group);
             if (group.records.count() > 0) {
-                health.recoverable().succeeded(Work.WRITES);
+                errorHandler.recoverable().succeeded(Work.WRITES);
             }
         } catch (StoreIOException e) {
-            health.recoverable().failed(Work.WRITES, e);
+            errorHandler.recoverable().failed(Work.WRITES, e);
             return e;
         } catch (StaveException e) {
             return e;
         } catch (RuntimeException | Error e) {
             // The records may be in the file without being visible.
-            return health.stop(e);
+            return errorHandler.stop(e);
         }
         return group.tasks().isEmpty() ? null : runTasks(group);
     }
@@ -109,7 +109,7 @@ public final class GroupCommit {
         } catch (StoreFailedException e) {
             return e; // the store has already stopped
         } catch (RuntimeException | Error e) {
-            return health.stop(e);
+            return errorHandler.stop(e);
         }
     }
 
@@ -130,9 +130,9 @@ public final class GroupCommit {
             Segment segment = NoInline.get(() -> log.append(records, group.force()));
             boolean force = group.force() || needsSync(records);
             if (force) {
-                long begun = System.nanoTime();
+                long start = System.nanoTime();
                 log.force();
-                group.forceNanos = System.nanoTime() - begun;
+                group.forceNanos = System.nanoTime() - start;
             }
             NoInline.run(() -> publish(records, segment));
             garbage.accept(keydirUpdater.takeGarbage());

@@ -31,15 +31,15 @@ public final class PutExpiry {
      * Runs {@code put} with its expiry. An unconditional put that keeps the expiry becomes a compare-and-set loop,
      * which retries if the key changes after its expiry was read.
      */
-    public long write(KeyBytes key, Condition condition, long expectedVersion, WriteOptions how, Put put) {
-        if (condition != Condition.ALWAYS || !how.keepExpiry()) {
-            return put.write(condition, expectedVersion, expiry(key, expectedVersion, how));
+    public long write(KeyBytes key, Condition condition, long expectedVersion, WriteOptions writeOptions, Put put) {
+        if (condition != Condition.ALWAYS || !writeOptions.keepExpiry()) {
+            return put.write(condition, expectedVersion, expiry(key, expectedVersion, writeOptions));
         }
         long version;
         do {
             ObservedVersion now = observe(key);
             version = now == null
-                    ? put.write(Condition.VERSION, 0, clock.expiry(how))
+                    ? put.write(Condition.VERSION, 0, clock.expiry(writeOptions))
                     : put.write(Condition.VERSION, now.version(), now.expiry());
         } while (version == 0);
         return version;
@@ -50,14 +50,14 @@ public final class PutExpiry {
      *
      * @param expectedVersion the version that the put replaces; 0 if the key must be absent or the put is unconditional
      */
-    public long expiry(KeyBytes key, long expectedVersion, WriteOptions how) {
-        if (how.keepExpiry() && expectedVersion != 0) {
+    public long expiry(KeyBytes key, long expectedVersion, WriteOptions writeOptions) {
+        if (writeOptions.keepExpiry() && expectedVersion != 0) {
             ObservedVersion now = observe(key);
             if (now != null && now.version() == expectedVersion) {
                 return now.expiry();
             }
         }
-        return clock.expiry(how);
+        return clock.expiry(writeOptions);
     }
 
     private @Nullable ObservedVersion observe(KeyBytes key) {

@@ -66,8 +66,8 @@ public final class Write extends NewRecord {
     }
 
     /** Returns the durability requested by the write options, falling back to the store's default. */
-    public static Durability durability(WriteOptions how, Options options) {
-        Durability asked = how.durability();
+    public static Durability durability(WriteOptions writeOptions, Options options) {
+        Durability asked = writeOptions.durability();
         return asked == null ? options.durability() : asked;
     }
 

@@ -58,7 +58,7 @@ public final class WriteQueue implements Barrier {
 
     private final GroupCommit groupCommit;
     private final Conditions conditions;
-    private final BackgroundErrorHandler health;
+    private final BackgroundErrorHandler errorHandler;
     private final Worker committer;
     private final Worker completer;
 
@@ -85,7 +85,7 @@ public final class WriteQueue implements Barrier {
     public WriteQueue(WriteContext store, GroupCommit groupCommit, int groupLimit, long asyncLimit, long nextSequence) {
         this.groupCommit = groupCommit;
         this.conditions = new Conditions(store.reads(), store.clock());
-        this.health = store.health();
+        this.errorHandler = store.errorHandler();
         this.committer = store.worker("stave-commit", () -> Worker.UNTIL_WOKEN);
         this.completer = store.worker("stave-complete", () -> Worker.UNTIL_WOKEN);
         this.groups = new GroupQueue(groupLimit);
@@ -324,7 +324,7 @@ public final class WriteQueue implements Barrier {
         if (closed) {
             throw new StoreClosedException();
         }
-        health.check();
+        errorHandler.check();
     }
 
     // ---- the leader ----
@@ -350,7 +350,7 @@ public final class WriteQueue implements Barrier {
 
     /** Stops the store and fails all groups, because the outcome of the one being committed is unknown. */
     private void failAll(Throwable cause) {
-        RuntimeException failure = health.stop(cause);
+        RuntimeException failure = errorHandler.stop(cause);
         WriteRequest ended = null;
         lock.lock();
         try {

@@ -68,7 +68,7 @@ class LogTailerTest {
         try (ReadableFile file = directory.open(io.stave.engine.format.segment.SegmentNames.segment(unsealed.id()))) {
             Mapping mapping = file.map(end);
             ScanResult result = log.replay(unsealed, mapping, end, record -> sequences.add(record.sequence()));
-            unsealed.show(end, Math.max(unsealed.lastShown(), result.maxSequence()));
+            unsealed.publish(end, Math.max(unsealed.lastPublished(), result.maxSequence()));
             mapping.release();
         }
         return sequences;

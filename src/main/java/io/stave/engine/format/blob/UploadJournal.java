@@ -65,13 +65,13 @@ public final class UploadJournal implements Closeable {
      *
      * @param id the id of the upload and of the resulting blob
      * @param key the target key
-     * @param begun the start time in epoch milliseconds
+     * @param createdAt the start time in epoch milliseconds
      * @param chunkLength the length of every chunk but the last
      * @param chunks the received chunks by index
      * @param end the offset for the next entry
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared or hashed
-    public record State(long id, byte[] key, long begun, int chunkLength, Map<Integer, Chunk> chunks, long end) {
+    public record State(long id, byte[] key, long createdAt, int chunkLength, Map<Integer, Chunk> chunks, long end) {
         /** The total size of the received chunks. */
         public long bytes() {
             return chunks.values().stream().mapToLong(Chunk::length).sum();
@@ -90,7 +90,7 @@ public final class UploadJournal implements Closeable {
 
     /** Creates and syncs the journal of a new upload. Does not sync the directory. */
     public static UploadJournal create(
-            StoreDirectory directory, StoreId storeId, long id, byte[] key, long begun, int chunkLength)
+            StoreDirectory directory, StoreId storeId, long id, byte[] key, long createdAt, int chunkLength)
             throws IOException {
         WritableFile file = directory.create(BlobNames.upload(id));
         try {
@@ -100,7 +100,7 @@ public final class UploadJournal implements Closeable {
             UploadJournal journal = new UploadJournal(file, storeId, id, FileHeader.LENGTH);
             ByteBuffer head =
                     ByteBuffer.allocate(FIXED + key.length + Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-            head.putLong(begun).putInt(chunkLength).putInt(key.length).put(key);
+            head.putLong(createdAt).putInt(chunkLength).putInt(key.length).put(key);
             journal.append(head);
             return journal;
         } catch (IOException | RuntimeException e) {

@@ -88,10 +88,12 @@ final class HintIndex {
         }
 
         private void fence(long offset, ByteBuffer key, int keyPosition, int keyLength) {
-            int kept = Math.min(keyLength, MAX_FENCE_KEY);
-            shortened |= kept < keyLength;
-            bytes = reserve(bytes, FENCE_LENGTH + kept).putInt((int) offset).putShort((short) kept);
-            bytes.put(bytes.position(), key, keyPosition, kept).position(bytes.position() + kept);
+            int fenceLength = Math.min(keyLength, MAX_FENCE_KEY);
+            shortened |= fenceLength < keyLength;
+            bytes = reserve(bytes, FENCE_LENGTH + fenceLength)
+                    .putInt((int) offset)
+                    .putShort((short) fenceLength);
+            bytes.put(bytes.position(), key, keyPosition, fenceLength).position(bytes.position() + fenceLength);
         }
 
         /** Whether any fence key was truncated. */
@@ -142,13 +144,15 @@ final class HintIndex {
         private void takeFence(ByteBuffer runs) {
             int at = runs.position();
             int keyLength = keyLength(runs, at);
-            int kept = Math.min(keyLength, MAX_FENCE_KEY);
+            int fenceLength = Math.min(keyLength, MAX_FENCE_KEY);
             if (fence == fences.length) {
                 fences = Arrays.copyOf(fences, 2 * fence);
             }
             fences[fence++] = bytes.position();
-            bytes = reserve(bytes, FENCE_LENGTH + kept).putInt(runs.getInt(at)).putShort((short) kept);
-            bytes.put(runs.array(), at + FENCE_LENGTH, kept);
+            bytes = reserve(bytes, FENCE_LENGTH + fenceLength)
+                    .putInt(runs.getInt(at))
+                    .putShort((short) fenceLength);
+            bytes.put(runs.array(), at + FENCE_LENGTH, fenceLength);
             runs.position(at + FENCE_LENGTH + keyLength);
             if (--left == 0) {
                 if (++run == firstFences.length) {

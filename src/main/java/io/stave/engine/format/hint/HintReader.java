@@ -406,9 +406,13 @@ public final class HintReader implements AutoCloseable {
         return new BadHintException(file.name(), reason);
     }
 
-    private BadHintException badBlock(long at, String how) {
+    private BadHintException badBlock(long at, String problem) {
         return new BadHintException(
-                file.name(), "the block at offset " + at + " " + how, at, "a block of entries", "one that " + how);
+                file.name(),
+                "the block at offset " + at + " " + problem,
+                at,
+                "a block of entries",
+                "one that " + problem);
     }
 
     /** Throws unless the entry count matches the header. */

@@ -70,7 +70,7 @@ final class RecordWindow {
     }
 
     /** Points a cursor to a verified record that is still in the window. */
-    void show(RecordCursor cursor, long at, int length) throws IOException {
+    void bind(RecordCursor cursor, long at, int length) throws IOException {
         cursor.set(window.buffer(), window.position(at), at, length);
         if (cursor.compressed()) {
             ReadableFile file = Objects.requireNonNull(source, "open a file first");

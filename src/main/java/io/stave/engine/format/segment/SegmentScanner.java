@@ -152,7 +152,7 @@ public final class SegmentScanner {
     private void visitBatch(long last, int lastLength, long next, RecordVisitor visitor) throws IOException {
         if (end == last) {
             if (!RecordFormat.isControlRecord(window.buffer(), window.position(last))) {
-                window.show(cursor, last, lastLength);
+                window.bind(cursor, last, lastLength);
                 visitor.record(cursor);
             }
             return;
@@ -164,7 +164,7 @@ public final class SegmentScanner {
             if (length == 0) {
                 throw new IOException("the bytes at offset " + at + " changed while the segment was read");
             }
-            window.show(cursor, at, length);
+            window.bind(cursor, at, length);
             visitor.record(cursor);
             at += length;
         }
@@ -239,12 +239,12 @@ public final class SegmentScanner {
     }
 
     /** Ends the scan at {@code at}, which is a valid end unless it is inside a batch. */
-    private int endAt(long at, Stop how, String found) {
-        return at == end ? stopWith(how, found) : stopWith(Stop.UNFINISHED_BATCH, found + " inside a batch");
+    private int endAt(long at, Stop outcome, String found) {
+        return at == end ? stopWith(outcome, found) : stopWith(Stop.UNFINISHED_BATCH, found + " inside a batch");
     }
 
-    private int stopWith(Stop how, String found) {
-        stop = how;
+    private int stopWith(Stop outcome, String found) {
+        stop = outcome;
         reason = found;
         return 0;
     }

@@ -72,7 +72,7 @@ public final class SegmentWalk {
             long found = at;
             int position = window.position(found);
             if (!RecordFormat.isControlRecord(window.buffer(), position)) {
-                window.show(cursor, found, length);
+                window.bind(cursor, found, length);
                 at = found + length;
                 return cursor;
             }

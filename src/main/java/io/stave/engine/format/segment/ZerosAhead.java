@@ -73,7 +73,7 @@ final class ZerosAhead {
     private final class Block {
         final long from;
         final long until;
-        private boolean begun;
+        private boolean started;
         private boolean written;
 
         Block(long from, long until) {
@@ -83,8 +83,8 @@ final class ZerosAhead {
 
         /** Writes the zeros, or waits for a write in progress. Returns whether they were written. */
         synchronized boolean write() {
-            if (!begun) {
-                begun = true;
+            if (!started) {
+                started = true;
                 try {
                     file.write(Zeros.BUFFER.duplicate().limit((int) (until - from)), from);
                     written = true;
@@ -97,7 +97,7 @@ final class ZerosAhead {
 
         /** Cancels the write unless it has already run. */
         synchronized void drop() {
-            begun = true;
+            started = true;
         }
     }
 
