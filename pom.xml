@@ -373,7 +373,9 @@
                 <manifest>
                   <mainClass>io.stave.cli.Main</mainClass>
                 </manifest>
-                <manifestEntries><Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access></manifestEntries>
+                <manifestEntries>
+                  <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
+                </manifestEntries>
               </archive>
             </configuration>
           </execution>
@@ -391,7 +393,9 @@
                 <manifest>
                   <mainClass>io.stave.server.Main</mainClass>
                 </manifest>
-                <manifestEntries><Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access></manifestEntries>
+                <manifestEntries>
+                  <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
+                </manifestEntries>
               </archive>
             </configuration>
           </execution>
