@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Codec;
+import io.stave.Stave;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -14,6 +16,8 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the inspection of a hint or segment file outside any store. */
 class StandaloneFileTest {
@@ -104,5 +108,47 @@ class StandaloneFileTest {
         for (String command : List.of("diff", "rebuild")) {
             assertPrints(2, "is not in a store", CommandResult.of("hint", command, hint));
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"missing", "damaged", "stale", "unsealed", "foreign", "unreadable"})
+    void intactFilesAreReadInAnyStateOfTheManifest(String state) throws IOException {
+        Path store = directory.resolve("store");
+        Path manifest = store.resolve("MANIFEST");
+        byte[] stale;
+        byte[] unsealed;
+        try (Stave open = Stave.open(store)) {
+            stale = Files.readAllBytes(manifest);
+            open.typed(Codec.STRING, Codec.STRING).put("planet", "world");
+            unsealed = Files.readAllBytes(manifest);
+        }
+        Files.delete(manifest);
+        switch (state) {
+            case "damaged" -> Files.write(manifest, Arrays.copyOf(stale, 43));
+            case "stale" -> Files.write(manifest, stale);
+            case "unsealed" -> Files.write(manifest, unsealed);
+            case "foreign" -> Files.copy(GoldenStore.GOLDEN.resolve("MANIFEST"), manifest);
+            case "unreadable" -> Files.createDirectory(manifest); // permissions do not stop root
+            default -> {}
+        }
+
+        for (String kind : List.of("hint", "segment")) {
+            Path file = store.resolve("0000000000000001" + (kind.equals("hint") ? ".hint" : ".seg"));
+            assertPrints(0, "planet", CommandResult.of(kind, "dump", file));
+            assertPrints(0, "planet", CommandResult.of(kind, "dump", store, 1));
+            assertPrints(0, "1 put", CommandResult.of(kind, "show", file));
+            assertPrints(0, "1 put", CommandResult.of(kind, "show", store, 1));
+        }
+        assertPrints(0, "1 put", CommandResult.of("hint", "show", store));
+        assertTrue(CommandResult.of("hint", "dump", store, 1).err().contains("the MANIFEST"));
+    }
+
+    @Test
+    void hintOfAMissingSegmentIsReportedAsDamage() throws IOException {
+        CommandResult.of("put", "--create", directory, "planet", "world");
+        Files.delete(directory.resolve("0000000000000001.seg"));
+
+        assertPrints(3, "its segment is missing", CommandResult.of("hint", "show", directory, 1));
+        assertPrints(3, "its segment is missing", CommandResult.of("hint", "show", directory));
     }
 }

@@ -33,17 +33,25 @@ abstract class DumpCommand extends StoreCommand {
     @Option(names = "--json", description = "Print one JSON object per line.")
     private boolean json;
 
-    DumpCommand(Terminal terminal) {
+    private final boolean hint;
+
+    /** Dumps either a hint or a segment. */
+    DumpCommand(Terminal terminal, boolean hint) {
         super(terminal);
+        this.hint = hint;
     }
 
     @Override
     protected final int run(ProgressReporter progress) throws IOException {
+        String name = segmentName(segment);
         Path file = standaloneFile(segment);
+        if (file == null && name != null) {
+            file = ManifestFallback.of(store()).standalone(name, hint, terminal);
+        }
         if (file != null) {
             return SegmentFiles.inspectStandalone(file, alone -> print(progress, out -> dump(alone, out)));
         }
-        String name = segmentName(segment);
+
         Path store = store(); // fails if there is no store
         if (name == null) {
             throw usage("no segment given; 'stave info' lists them");

@@ -32,7 +32,7 @@ import picocli.CommandLine.Command;
 public final class HintDumpCommand extends DumpCommand {
 
     public HintDumpCommand(Terminal terminal) {
-        super(terminal);
+        super(terminal, true);
     }
 
     @Override

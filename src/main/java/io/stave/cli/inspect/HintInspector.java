@@ -28,6 +28,15 @@ final class HintInspector {
         this.files = files;
     }
 
+    /** Also reports a listed segment that is missing. */
+    HintInspector requireSegment() throws IOException {
+        ListedSegment listed = files.listed();
+        if (listed != null && !files.directory().exists(files.segment())) {
+            anomalies.add(Anomaly.missing(listed));
+        }
+        return this;
+    }
+
     /** Reads the hint. {@code share} is passed through to the result. */
     HintFindings find(HintFindings.@Nullable SegmentUsage share) throws IOException {
         ListedSegment listed = files.listed();

@@ -66,10 +66,10 @@ public final class HintShowCommand extends ReportingCommand<HintShowCommand.Hint
         SegmentFiles.Inspector<HintFindings> inspect = files -> {
             HintFindings.SegmentUsage share = shares.of(files);
             progress.begin("reading " + files.hint());
-            return new HintInspector(files).find(share);
+            return new HintInspector(files).requireSegment().find(share);
         };
         List<HintFindings> found = new ArrayList<>();
-        for (InspectionTarget target : targets) {
+        for (InspectionTarget target : readable(targets)) {
             if (target.standalone()) {
                 found.add(SegmentFiles.inspectStandalone(target.path(), inspect));
                 continue;
@@ -89,6 +89,17 @@ public final class HintShowCommand extends ReportingCommand<HintShowCommand.Hint
             }
         }
         return new Hints(found);
+    }
+
+    private List<InspectionTarget> readable(List<InspectionTarget> targets) throws IOException {
+        List<InspectionTarget> readable = new ArrayList<>();
+        for (InspectionTarget target : targets) {
+            readable.addAll(
+                    target.standalone()
+                            ? List.of(target)
+                            : ManifestFallback.of(target.path()).hints(target, terminal));
+        }
+        return readable;
     }
 
     @Override
@@ -136,6 +147,10 @@ public final class HintShowCommand extends ReportingCommand<HintShowCommand.Hint
                     ? style.good(style.tick() + " checksums are valid") + ", but it was not compared with its segment"
                     : style.bad(style.cross() + " damaged");
         }
+        if (found.anomalies().stream()
+                .anyMatch(anomaly -> anomaly.file().equals(found.segment().file()))) {
+            return style.bad(style.cross() + " unusable") + ": its segment is missing";
+        }
         if (found.isMissing()) {
             return style.dim("no such file");
         }
@@ -150,7 +165,7 @@ public final class HintShowCommand extends ReportingCommand<HintShowCommand.Hint
 
     private static String segment(HintFindings.SegmentRef segment) {
         if (segment.isUnknown()) {
-            return "unknown: the file is not in a store";
+            return "unknown: the file is not in a store, or not in its MANIFEST";
         }
         boolean sealed = segment.state().equals("sealed");
         return segment.id() + ", " + segment.state()

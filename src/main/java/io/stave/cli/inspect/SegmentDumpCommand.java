@@ -31,7 +31,7 @@ public final class SegmentDumpCommand extends DumpCommand {
     private boolean values;
 
     public SegmentDumpCommand(Terminal terminal) {
-        super(terminal);
+        super(terminal, false);
     }
 
     @Override

@@ -33,6 +33,11 @@ public final class SegmentShowCommand extends SingleSegmentCommand<SegmentFindin
     }
 
     @Override
+    boolean needsManifest() {
+        return false;
+    }
+
+    @Override
     SegmentFindings find(SegmentFiles files, ProgressReporter progress) throws IOException {
         return SegmentInspector.inspect(files, record -> {}, new SegmentUsageCache(progress).of(files));
     }

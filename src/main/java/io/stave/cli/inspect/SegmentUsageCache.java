@@ -1,11 +1,10 @@
 package io.stave.cli.inspect;
 
-import io.stave.CorruptionException;
 import io.stave.Options;
 import io.stave.ReadOnlyStave;
 import io.stave.SegmentStats;
 import io.stave.Stave;
-import io.stave.StoreIOException;
+import io.stave.StaveException;
 import io.stave.cli.inspect.HintFindings.SegmentUsage;
 import io.stave.cli.terminal.ProgressReporter;
 import io.stave.engine.format.manifest.ListedSegment;
@@ -42,7 +41,7 @@ final class SegmentUsageCache {
                 shares.put(stats.id(), new SegmentUsage(stats.liveBytes(), stats.deadBytes(), stats.tombstoneBytes()));
             }
             return shares;
-        } catch (CorruptionException | StoreIOException e) {
+        } catch (StaveException e) {
             return Map.of();
         }
     }

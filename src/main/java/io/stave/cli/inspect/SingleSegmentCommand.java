@@ -26,12 +26,16 @@ abstract class SingleSegmentCommand<F extends Record & HasAnomalies> extends Rep
 
     @Override
     protected final F find(ProgressReporter progress) throws IOException {
+        String name = segmentName(segment);
         Path file = standaloneFile(segment);
+        if (file == null && name != null && !needsManifest()) {
+            file = ManifestFallback.of(store()).standalone(name, false, terminal);
+        }
         if (file != null) {
             progress.begin("reading " + file);
             return SegmentFiles.inspectStandalone(file, alone -> find(alone, progress));
         }
-        String name = segmentName(segment);
+
         try (StoreView view = StoreView.open(store())) {
             if (name == null) {
                 throw usage("no segment given; the MANIFEST lists "
@@ -41,6 +45,11 @@ abstract class SingleSegmentCommand<F extends Record & HasAnomalies> extends Rep
             progress.begin("reading " + SegmentNames.segment(listed.id()));
             return view.find(listed, files -> find(files, progress));
         }
+    }
+
+    /** Whether the command is pointless without the segment's MANIFEST entry. */
+    boolean needsManifest() {
+        return true;
     }
 
     /** Inspects the segment or its hint. */

@@ -160,7 +160,8 @@ public final class StoreView implements AutoCloseable {
                 : manifest.segments().size() + " segments with ids from " + first + " to " + last;
     }
 
-    private static long id(String name) {
+    /** Parses a segment id or file name. */
+    static long id(String name) {
         try {
             String stem = name.replaceFirst("\\.(seg|hint)$", "");
             return stem.matches("[0-9a-f]{16}") ? Long.parseLong(stem, 16) : Long.parseLong(name);

@@ -148,7 +148,7 @@ class ReplacedSegmentTest {
         private final Runnable meanwhile;
 
         private Dump(Terminal terminal, Runnable meanwhile) {
-            super(terminal);
+            super(terminal, true);
             this.meanwhile = meanwhile;
         }
 
