@@ -1,7 +1,7 @@
 package io.stave.engine.changes;
 
 import io.stave.engine.format.manifest.History;
-import io.stave.engine.format.segment.Segment;
+import io.stave.engine.segments.Segment;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;

@@ -1,8 +1,8 @@
 package io.stave.engine.disk;
 
 import io.stave.engine.format.manifest.ManifestFile;
-import io.stave.engine.format.segment.Segment;
 import io.stave.engine.segments.LiveSegments;
+import io.stave.engine.segments.Segment;
 import java.util.List;
 
 /**

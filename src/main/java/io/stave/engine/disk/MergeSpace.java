@@ -1,9 +1,9 @@
 package io.stave.engine.disk;
 
 import io.stave.engine.format.hint.HintFile;
-import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.stave.engine.disk;
 
 import io.stave.MergePolicy;
-import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.PageCache;
 import io.stave.engine.segments.LiveSegments;
+import io.stave.engine.segments.Segment;
 
 /**
  * Chooses the length of new segments: the configured length, capped at 1/32 of the store (but at least 4 MiB) and at

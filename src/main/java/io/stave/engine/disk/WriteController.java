@@ -2,8 +2,8 @@ package io.stave.engine.disk;
 
 import io.stave.MergePolicy;
 import io.stave.engine.common.NanoClock;
-import io.stave.engine.format.segment.Segment;
 import io.stave.engine.segments.LiveSegments;
+import io.stave.engine.segments.Segment;
 import java.util.concurrent.TimeUnit;
 
 /**

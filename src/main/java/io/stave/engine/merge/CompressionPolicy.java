@@ -5,9 +5,9 @@ import io.stave.Options;
 import io.stave.engine.common.Worker;
 import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.format.compression.Dictionary;
-import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.LiveSegments;
+import io.stave.engine.segments.Segment;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 

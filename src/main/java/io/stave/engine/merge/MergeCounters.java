@@ -2,7 +2,7 @@ package io.stave.engine.merge;
 
 import io.stave.MergeReport;
 import io.stave.engine.format.manifest.ListedSegment;
-import io.stave.engine.format.segment.Segment;
+import io.stave.engine.segments.Segment;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.stave.engine.merge;
 
-import io.stave.engine.format.segment.Segment;
+import io.stave.engine.segments.Segment;
 import java.io.IOException;
 
 /** Signals that a merge input has a corrupt record or could not be read. */

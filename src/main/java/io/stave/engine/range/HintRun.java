@@ -3,7 +3,7 @@ package io.stave.engine.range;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintCursor;
 import io.stave.engine.format.hint.SortedHint;
-import io.stave.engine.format.segment.Segment;
+import io.stave.engine.segments.Segment;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link KeyRun} backed by one sorted run of a hint file. */

@@ -1,9 +1,9 @@
 package io.stave.engine.range;
 
-import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;

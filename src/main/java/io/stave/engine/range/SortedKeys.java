@@ -1,13 +1,13 @@
 package io.stave.engine.range;
 
 import io.stave.CorruptionException;
-import io.stave.engine.format.segment.Segment;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.FileHandles;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.range.DeadRanges.Span;
+import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.stave.engine.read;
 
-import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.TransferBuffers;
+import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 

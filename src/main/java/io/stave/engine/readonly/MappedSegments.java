@@ -2,14 +2,13 @@ package io.stave.engine.readonly;
 
 import io.stave.CorruptionException;
 import io.stave.engine.format.manifest.ListedSegment;
-import io.stave.engine.format.segment.Segment;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.MappedFile;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.segments.UnsealedSegment;
+import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Collections;

@@ -2,12 +2,11 @@ package io.stave.engine.readonly;
 
 import io.stave.engine.common.KeydirMemory;
 import io.stave.engine.format.manifest.Manifest;
-import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.segments.LiveSegments;
-import io.stave.engine.segments.UnsealedSegment;
+import io.stave.engine.segments.Segment;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;

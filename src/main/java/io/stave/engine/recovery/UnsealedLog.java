@@ -53,7 +53,7 @@ public final class UnsealedLog {
     private long bytesScanned;
 
     /** {@code visitors} maps a segment id to the visitor for its records. */
-    UnsealedLog(
+    public UnsealedLog(
             StoreDirectory directory, StoreId storeId, LongFunction<RecordVisitor> visitors, ProgressMeter progress) {
         this.directory = directory;
         this.storeId = storeId;
@@ -62,7 +62,7 @@ public final class UnsealedLog {
     }
 
     /** The non-empty segments to seal, with their lengths and digests. */
-    List<ListedSegment> kept() {
+    public List<ListedSegment> kept() {
         return kept;
     }
 
@@ -91,7 +91,7 @@ public final class UnsealedLog {
     }
 
     /** Scans the unsealed segments, which must be in id order, and visits their records. */
-    void walk(List<ListedSegment> unsealed) throws IOException {
+    public void walk(List<ListedSegment> unsealed) throws IOException {
         List<SegmentHeader> headers = new ArrayList<>();
         for (ListedSegment entry : unsealed) {
             try (ReadableFile file = open(entry.id())) {

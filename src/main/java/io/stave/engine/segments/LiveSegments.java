@@ -1,6 +1,5 @@
 package io.stave.engine.segments;
 
-import io.stave.engine.format.segment.Segment;
 import io.stave.engine.keydir.Location;
 import java.util.ArrayList;
 import java.util.Collection;

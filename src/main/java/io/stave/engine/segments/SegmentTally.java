@@ -1,6 +1,5 @@
 package io.stave.engine.segments;
 
-import io.stave.engine.format.segment.Segment;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAccumulator;
 

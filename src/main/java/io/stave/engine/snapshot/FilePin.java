@@ -1,6 +1,6 @@
 package io.stave.engine.snapshot;
 
-import io.stave.engine.format.segment.Segment;
+import io.stave.engine.segments.Segment;
 import java.util.List;
 import java.util.Set;
 

@@ -1,8 +1,8 @@
 package io.stave.engine.snapshot;
 
-import io.stave.engine.format.segment.Segment;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.segments.Overlay;
+import io.stave.engine.segments.Segment;
 import java.util.ArrayList;
 import java.util.List;
 import org.agrona.collections.Hashing;

@@ -1,8 +1,6 @@
 package io.stave.engine.snapshot;
 
 import io.stave.engine.format.segment.RecordFormat;
-import io.stave.engine.format.segment.RecordReader;
-import io.stave.engine.format.segment.Segment;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.KeyHash;
@@ -11,6 +9,8 @@ import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Overlay;
 import io.stave.engine.segments.ReaderEpoch;
+import io.stave.engine.segments.RecordReader;
+import io.stave.engine.segments.Segment;
 import java.nio.ByteBuffer;
 
 /**

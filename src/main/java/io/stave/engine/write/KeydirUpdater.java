@@ -2,12 +2,12 @@ package io.stave.engine.write;
 
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.segment.RecordFormat;
-import io.stave.engine.format.segment.Segment;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
+import io.stave.engine.segments.Segment;
 import io.stave.engine.snapshot.Snapshots;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;

@@ -3,10 +3,10 @@ package io.stave.engine.disk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.stave.MergePolicy;
-import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.segments.LiveSegments;
+import io.stave.engine.segments.Segment;
 import io.stave.engine.support.LogFile;
 import java.util.List;
 import org.junit.jupiter.api.Test;

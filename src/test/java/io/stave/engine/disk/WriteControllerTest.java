@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.MergePolicy;
 import io.stave.engine.common.NanoClock;
-import io.stave.engine.format.segment.Segment;
-import io.stave.engine.format.segment.SegmentAppender;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.segments.LiveSegments;
+import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.SegmentAppender;
 import io.stave.engine.support.LogFile;
 import io.stave.engine.support.TestNanoClock;
 import java.io.IOException;

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
-import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.segments.HintBuilder;
+import io.stave.engine.segments.Segment;
 import io.stave.engine.support.LogFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -127,7 +127,7 @@ class TombstoneRuleTest {
 
     @Test
     void tombstonesAreKeptIfAnOlderSegmentIsUnsealed() throws IOException {
-        io.stave.engine.format.segment.SegmentAppender active = io.stave.engine.format.segment.SegmentAppender.create(
+        io.stave.engine.segments.SegmentAppender active = io.stave.engine.segments.SegmentAppender.create(
                 directory,
                 new io.stave.engine.format.segment.SegmentHeader(LogFile.STORE, 3, 1, 0),
                 4096,

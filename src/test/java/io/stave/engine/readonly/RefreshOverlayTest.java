@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.engine.common.KeydirMemory;
-import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.keydir.CompactKeydir;
@@ -13,6 +12,7 @@ import io.stave.engine.keydir.Location;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Overlay.Result;
+import io.stave.engine.segments.Segment;
 import io.stave.engine.support.LogFile;
 import java.util.HashMap;
 import java.util.List;

@@ -3,6 +3,8 @@ package io.stave.engine.format.segment;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreId;
+import io.stave.engine.segments.RecordReader;
+import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -74,7 +74,7 @@ public final class CompressedRecords {
      * @param offset the record's offset, likewise
      * @throws CorruptionException if the dictionary is lost or the value is invalid
      */
-    static byte[] decompress(
+    public static byte[] decompress(
             @Nullable Dictionary dictionary, byte[] bytes, int at, int length, String file, long offset) {
         if (dictionary == null) {
             throw new CorruptionException(

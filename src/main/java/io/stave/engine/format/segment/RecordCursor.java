@@ -22,9 +22,9 @@ public final class RecordCursor {
     private @Nullable Dictionary dictionary;
     private String file = "";
 
-    RecordCursor() {}
+    public RecordCursor() {}
 
-    void set(ByteBuffer newBuffer, int newPosition, long newOffset, int newLength) {
+    public void set(ByteBuffer newBuffer, int newPosition, long newOffset, int newLength) {
         buffer = newBuffer;
         position = newPosition;
         offset = newOffset;
@@ -35,7 +35,7 @@ public final class RecordCursor {
     }
 
     /** Supplies what {@link #value()} needs for a compressed record. The dictionary is null if it is lost. */
-    void setDictionary(@Nullable Dictionary newDictionary, String newFile) {
+    public void setDictionary(@Nullable Dictionary newDictionary, String newFile) {
         dictionary = newDictionary;
         file = newFile;
     }

@@ -221,7 +221,7 @@ public final class RecordFormat {
     }
 
     /** Computes the unmasked checksum, resetting and reusing {@code crc}. */
-    static int checksum(CRC32C crc, ByteBuffer record, int at, int length) {
+    public static int checksum(CRC32C crc, ByteBuffer record, int at, int length) {
         int position = record.position();
         int limit = record.limit();
         crc.reset();

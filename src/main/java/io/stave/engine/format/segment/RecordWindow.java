@@ -36,7 +36,7 @@ final class RecordWindow {
     // The segment's dictionary, read when the first compressed record is visited.
     private boolean dictionaryRead;
     private @Nullable Dictionary dictionary;
-    private @Nullable Segment dictionaryCache;
+    private @Nullable SegmentSource dictionaryCache;
 
     // Details of the last corrupt record.
     private int storedChecksum;
@@ -59,7 +59,7 @@ final class RecordWindow {
     }
 
     /** Takes the dictionary from the segment that was just opened, instead of reading it again. */
-    void useDictionaryOf(Segment segment) {
+    void useDictionaryOf(SegmentSource segment) {
         dictionaryCache = segment;
     }
 

@@ -41,7 +41,7 @@ public final class SegmentWalk {
     }
 
     /** Switches to a range of an open segment, whose dictionary is then read only once for all walks. */
-    public void open(ReadableFile file, Segment segment, long from, long newEnd) {
+    public void open(ReadableFile file, SegmentSource segment, long from, long newEnd) {
         open(file, segment.storeId(), segment.id(), from, newEnd);
         window.useDictionaryOf(segment);
     }

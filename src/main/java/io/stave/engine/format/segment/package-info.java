@@ -1,6 +1,4 @@
-/**
- * Segment files: the record format, active and sealed segments, and the scanner that tells a torn tail from corruption.
- */
+/** Segment files: the record format, and the scanner that tells a torn tail from corruption. */
 @NullMarked
 package io.stave.engine.format.segment;
 

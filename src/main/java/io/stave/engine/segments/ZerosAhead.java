@@ -1,4 +1,4 @@
-package io.stave.engine.format.segment;
+package io.stave.engine.segments;
 
 import io.stave.engine.io.PageCache;
 import io.stave.engine.io.WritableFile;

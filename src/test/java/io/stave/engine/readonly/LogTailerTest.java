@@ -1,4 +1,4 @@
-package io.stave.engine.recovery;
+package io.stave.engine.readonly;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -14,7 +14,6 @@ import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.SimulatedDirectory;
-import io.stave.engine.segments.UnsealedSegment;
 import io.stave.engine.support.LogFile;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;

@@ -1,4 +1,4 @@
-package io.stave.engine.format.segment;
+package io.stave.engine.segments;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.format.segment.SegmentLink;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.PageCache;

@@ -1,8 +1,13 @@
-package io.stave.engine.format.segment;
+package io.stave.engine.segments;
 
 import io.stave.SegmentStats;
 import io.stave.StoreIOException;
 import io.stave.engine.format.compression.Dictionary;
+import io.stave.engine.format.segment.CompressedRecords;
+import io.stave.engine.format.segment.SegmentCompression;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.format.segment.SegmentSource;
 import io.stave.engine.io.MappedFile;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
@@ -22,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The id and name are immutable. The mapping, state and sequence range are volatile and have one writer at a time:
  * the write leader, and later the sealer. The byte counters are atomic, since both the leader and merges update them.
  */
-public final class Segment {
+public final class Segment implements SegmentSource {
 
     public enum State {
         /** Being appended to, or waiting to be sealed. Only sync markers record how much of it is synced. */
@@ -120,6 +125,7 @@ public final class Segment {
     }
 
     /** The segment id, which is never reused within a store. */
+    @Override
     public long id() {
         return id;
     }
@@ -135,6 +141,7 @@ public final class Segment {
     }
 
     /** The id of the store that wrote this segment, which seeds its checksums. */
+    @Override
     public StoreId storeId() {
         return storeId;
     }
@@ -171,9 +178,8 @@ public final class Segment {
         return compression.isCompressed();
     }
 
-    /** Returns the dictionary, reading it from this segment's {@code file} on first use, or null if it is lost. */
-    @Nullable
-    Dictionary dictionary(ReadableFile file) throws IOException {
+    @Override
+    public @Nullable Dictionary dictionary(ReadableFile file) throws IOException {
         Dictionary known = dictionary;
         if (known == null) {
             known = CompressedRecords.readDictionary(file, storeId, id);

@@ -1,8 +1,12 @@
-package io.stave.engine.format.segment;
+package io.stave.engine.segments;
 
 import io.stave.CorruptionException;
 import io.stave.KeyCollisionException;
 import io.stave.StoreIOException;
+import io.stave.engine.format.segment.CompressedRecords;
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.Mapping;
 import java.io.IOException;
 import java.nio.ByteBuffer;

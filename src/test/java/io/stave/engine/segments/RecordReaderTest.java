@@ -1,4 +1,4 @@
-package io.stave.engine.format.segment;
+package io.stave.engine.segments;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -10,6 +10,8 @@ import io.stave.CorruptionException;
 import io.stave.KeyCollisionException;
 import io.stave.StaveException;
 import io.stave.StoreIOException;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.StoreId;
 import java.nio.ByteBuffer;

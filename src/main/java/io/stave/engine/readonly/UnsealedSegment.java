@@ -1,4 +1,4 @@
-package io.stave.engine.segments;
+package io.stave.engine.readonly;
 
 import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentHeader;

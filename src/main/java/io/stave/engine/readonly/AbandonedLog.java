@@ -1,4 +1,4 @@
-package io.stave.engine.recovery;
+package io.stave.engine.readonly;
 
 import io.stave.CorruptionException;
 import io.stave.RecoveryProgress;
@@ -9,6 +9,7 @@ import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.recovery.UnsealedLog;
 import io.stave.engine.segments.StoreLock;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;

@@ -1,4 +1,4 @@
-package io.stave.engine.recovery;
+package io.stave.engine.readonly;
 
 import io.stave.CorruptionException;
 import io.stave.engine.format.manifest.ListedSegment;
@@ -16,7 +16,7 @@ import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
-import io.stave.engine.segments.UnsealedSegment;
+import io.stave.engine.recovery.UnsealedLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -1,10 +1,11 @@
-package io.stave.engine.format.segment;
+package io.stave.engine.segments;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreId;

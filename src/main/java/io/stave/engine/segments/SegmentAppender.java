@@ -1,5 +1,10 @@
-package io.stave.engine.format.segment;
+package io.stave.engine.segments;
 
+import io.stave.engine.format.segment.Digest;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.format.segment.SegmentLink;
+import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.PageCache;
 import io.stave.engine.io.ReadableFile;
