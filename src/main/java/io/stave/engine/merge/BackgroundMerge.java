@@ -4,6 +4,7 @@ import io.stave.MergePlan;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.StoreClosedException;
+import io.stave.StoreFullException;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.NanoClock;
 import io.stave.engine.common.RecoverableErrors.Work;
@@ -19,9 +20,11 @@ import java.time.InstantSource;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -53,6 +56,8 @@ public final class BackgroundMerge {
     /** The worker is woken each time garbage grows by 1/N of a new segment's length. */
     private static final int WAKES_PER_SEGMENT = 8;
 
+    private static final String UNREADABLE = "it could not be read recently";
+
     private final Merger merger;
     private final MergeInputs inputs;
     private final WriteController controller;
@@ -68,7 +73,13 @@ public final class BackgroundMerge {
     private final StoreLog logger;
 
     private final Map<Long, TemporaryExclusion> exclusions = new HashMap<>();
-    private List<Long> withoutGain = List.of();
+
+    /** The inputs of the fruitless rounds since merging last made progress or was idle. */
+    private final Set<Long> withoutGain = new HashSet<>();
+
+    /** The files that the last plan excluded as unreadable. */
+    private List<String> unreadable = List.of();
+
     private int maxThreads = Math.min(MAX_THREADS, Runtime.getRuntime().availableProcessors());
     private int lastThreads = 1;
     private long stalledAtLastRound;
@@ -253,7 +264,13 @@ public final class BackgroundMerge {
         try {
             long again = Math.min(sweeper.getAsLong(), mergeOrWait());
             wait = 0;
-            errorHandler.recoverable().succeeded(Work.MERGES);
+            if (unreadable.isEmpty()) {
+                errorHandler.recoverable().succeeded(Work.MERGES);
+            } else {
+                errorHandler
+                        .recoverable()
+                        .failed(Work.MERGES, new IOException("cannot read " + String.join(", ", unreadable)));
+            }
             return again;
         } catch (StoreClosedException e) {
             return Worker.UNTIL_WOKEN;
@@ -272,7 +289,9 @@ public final class BackgroundMerge {
     }
 
     private long failed(Throwable failure) {
-        errorHandler.recoverable().failed(Work.MERGES, failure);
+        // The advice in a StoreFullException is meant for a caller, and here there is none.
+        Throwable cause = failure instanceof StoreFullException ? failure.getCause() : null;
+        errorHandler.recoverable().failed(Work.MERGES, cause == null ? failure : cause);
         wait = Math.min(MAX_BACKOFF_NANOS, Math.max(MIN_BACKOFF_NANOS, 2 * wait));
         waitUntil = clock.nanos() + wait;
         return wait;
@@ -290,13 +309,18 @@ public final class BackgroundMerge {
         }
         int threads = threads();
         MergePlan plan = choose(threads);
-        if (!plan.isEmpty() && plan.segmentIds().equals(withoutGain)) {
-            // The last round was expected to reclaim space but did not, so exclude these segments for a while.
-            withoutGain.forEach(id -> exclude(id, "a recent merge of it gained nothing"));
+        if (!plan.isEmpty() && withoutGain.containsAll(plan.segmentIds())) {
+            // An earlier round was expected to reclaim space but did not, so exclude these segments for a while.
+            plan.segmentIds().forEach(id -> exclude(id, "a recent merge of it gained nothing"));
             plan = choose(threads);
         }
         controller.planned(!plan.isEmpty());
+        unreadable = plan.excluded().stream()
+                .filter(exclusion -> exclusion.reason().equals(UNREADABLE))
+                .map(MergePlan.Exclusion::fileName)
+                .toList();
         if (plan.isEmpty()) {
+            withoutGain.clear();
             return untilNextExclusionEnds();
         }
         lastThreads = threads;
@@ -317,8 +341,11 @@ public final class BackgroundMerge {
     /** Executes a plan. Visible for testing. */
     MergeCounters round(MergePlan plan, int threads) {
         MergeCounters counters = merger.round(plan, limiter, threads);
-        withoutGain = List.copyOf(counters.withoutGain);
-        counters.unreadable.forEach(id -> exclude(id, "it could not be read recently"));
+        if (!counters.inputs.isEmpty()) {
+            withoutGain.clear();
+        }
+        withoutGain.addAll(counters.withoutGain);
+        counters.unreadable.forEach(id -> exclude(id, UNREADABLE));
         if (counters.bytesReclaimed() > 0) {
             passes.madeRoom();
         }

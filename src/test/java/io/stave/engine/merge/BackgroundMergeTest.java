@@ -369,6 +369,7 @@ class BackgroundMergeTest {
                 reads, gate.count(GateDirectory.FileOp.READ, bad::equals), "the segment is not retried immediately");
         assertTrue(merge(store).work() <= TimeUnit.MINUTES.toNanos(1), "a retry is scheduled within a minute");
         assertFalse(store.stats().segments().get(0).damaged(), "an I/O error is not corruption");
+        assertTrue(store.health().problems().toString().contains(bad), store.health()::describe);
         gate.remove(rule);
         assertEquals(List.of(), store.merge().unreadableSegments());
         assertContentsAfterReopen(store);
@@ -418,6 +419,18 @@ class BackgroundMergeTest {
             assertEquals(store.stats().segments().size(), ids.size());
             assertTrue(plan.excluded().stream().anyMatch(e -> e.reason().contains("others come first")));
             assertTrue(plan.reclaimableBytes() > 0);
+        }
+    }
+
+    @Test
+    void mergeWithoutSpaceShowsInHealthWithoutAdviceForPuts() {
+        try (Stave store = halfDead(directory)) {
+            directory.failFrom(1, Fault.ENOSPC.on(Fault.Call.CREATE));
+            assertTrue(merge(store).work() > 0);
+            directory.heal();
+            String problems = store.health().problems().toString();
+            assertTrue(problems.contains("merging") && problems.contains("No space left"), problems);
+            assertFalse(problems.contains("write was undone") || problems.contains("and merge"), problems);
         }
     }
 }
