@@ -12,22 +12,23 @@ import io.stave.engine.range.RangeSource;
 import io.stave.engine.range.SortedKeys;
 import io.stave.engine.range.StoreRange;
 import io.stave.engine.range.Timeline;
+import io.stave.engine.read.PointReads;
 import io.stave.engine.read.ReadPath;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The read methods shared by writable and read-only stores. They validate the key, delegate to {@link ReadPath}, and
+ * The read methods shared by writable and read-only stores. They validate the key, delegate to {@link PointReads}, and
  * report slow operations.
  */
 abstract class AbstractStoreReader implements StaveReader {
 
-    private final ReadPath reads;
+    private final PointReads reads;
     private final EventDispatcher events;
     private final LiveKeys keys;
 
     AbstractStoreReader(ReadPath reads, EventDispatcher events, Timeline timeline) {
-        this.reads = reads;
+        this.reads = reads.points();
         this.events = events;
         this.keys = new LiveKeys(reads, events, timeline);
     }

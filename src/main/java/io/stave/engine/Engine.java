@@ -33,7 +33,7 @@ import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.range.Timeline;
-import io.stave.engine.read.ReadPath;
+import io.stave.engine.read.PointReads;
 import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.write.PutExpiry;
 import io.stave.engine.write.Write;
@@ -174,9 +174,9 @@ public final class Engine extends AbstractStoreReader implements Stave {
 
     private long setExpiry(KeyBytes key, @Nullable Instant expiry, WriteOptions writeOptions) {
         long millis = ExpiryClock.millis(expiry);
-        for (ReadPath.Stored there = components.reads.stored(key);
+        for (PointReads.Stored there = components.reads.points().stored(key);
                 there != null;
-                there = components.reads.stored(key)) {
+                there = components.reads.points().stored(key)) {
             ByteBuffer value = ByteBuffer.wrap(there.value());
             Fingerprint fingerprint = components.reads.fingerprint(key);
             Durability durability = durability(writeOptions);

@@ -212,7 +212,7 @@ final class ChangeCursor implements Changes.Cursor {
     }
 
     private @Nullable Change read(Place place) throws SegmentReplacedException, InterruptedException {
-        RecordCursor record = reads.record(place.segment(), place.offset(), place.length());
+        RecordCursor record = reads.points().record(place.segment(), place.offset(), place.length());
         if (record == null) {
             throw new SegmentReplacedException(place.segment().name());
         }
@@ -277,7 +277,8 @@ final class ChangeCursor implements Changes.Cursor {
      * The version of the key's latest record, or 0 if it is absent. Unlike the location, it is stable across merges.
      */
     private long newestVersion(RecordCursor record) {
-        ObservedVersion observed = reads.observe(fingerprint.high, fingerprint.low, KeyBytes.of(record.key()), true);
+        ObservedVersion observed =
+                reads.points().observe(fingerprint.high, fingerprint.low, KeyBytes.of(record.key()), true);
         return observed == null ? 0 : observed.version();
     }
 

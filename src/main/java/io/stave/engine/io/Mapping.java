@@ -37,11 +37,42 @@ public interface Mapping {
      * Whether a range is in the page cache, so that reading it will not block on the disk. The result may be stale
      * immediately. Costs one system call, 1 to 2 microseconds for a few pages.
      *
-     * @return false only if the platform reports a page as not resident
+     * @return true if the platform cannot tell
      * @throws IllegalStateException if the mapping was released
      */
     default boolean resident(int offset, int length) {
         return Residency.of(buffer(), offset, length);
+    }
+
+    /** Whether {@link #resident} has to time a read of the range, and so may mistake a delay for a cache miss. */
+    default boolean estimatesResidency() {
+        return false;
+    }
+
+    /**
+     * Fills {@code target} from the mapped file with a system call, which avoids the readahead of a page fault. Never
+     * touches the memory, so it is safe during and after a release.
+     *
+     * @return false if the file is gone, too short, or cannot be opened or read. The caller then reads the memory,
+     *     which either works or reports the error
+     */
+    default boolean readFile(ByteBuffer target, int offset) {
+        return false;
+    }
+
+    /** Loads a range into the page cache with {@link #readFile}, and returns whether that succeeded. */
+    default boolean load(int offset, int length) {
+        ByteBuffer sink = TransferBuffers.SHARED.acquire();
+        try {
+            for (int done = 0; done < length; done += sink.limit()) {
+                if (!readFile(sink.clear().limit(Math.min(sink.capacity(), length - done)), offset + done)) {
+                    return false;
+                }
+            }
+            return true;
+        } finally {
+            TransferBuffers.SHARED.release(sink);
+        }
     }
 
     /** Ends a loan. Must be called exactly once per {@link #lend}. Ending the last loan frees a released mapping. */

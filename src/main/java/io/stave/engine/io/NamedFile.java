@@ -49,6 +49,29 @@ final class NamedFile {
         return directory.use(name, file -> PositionalChannel.open(path(), file, StandardOpenOption.READ));
     }
 
+    /** Reopens this file, or throws if it no longer has the name. */
+    PositionalChannel openSame() throws IOException {
+        PositionalChannel channel = openCurrent();
+        try {
+            if (!isSameFile()) {
+                throw replaced();
+            }
+            return channel;
+        } catch (IOException | RuntimeException e) {
+            channel.close();
+            throw e;
+        }
+    }
+
+    /** See {@link Residency#isHidden}. False if the file is gone. */
+    boolean hidesResidency() {
+        try {
+            return directory.use(name, Residency::isHidden);
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
     /** The failure to report if the name now belongs to another file. */
     NoSuchFileException replaced() {
         return new NoSuchFileException(path().toString(), null, "the file was replaced after it was opened");

@@ -60,9 +60,11 @@ final class RealReadableFile implements ReadableFile {
         }
         Mapping mapping = file.map(MapMode.READ_ONLY, position, length);
         try {
-            if (!file.hasKey()) {
-                checkNotReplaced();
+            if (file.hasKey()) {
+                return new FileMapping(mapping, file, position);
             }
+            // Without a key, the file cannot be reopened safely. On Windows, keeping it open would also block renames.
+            checkNotReplaced();
             return mapping;
         } catch (IOException | RuntimeException | Error e) {
             mapping.release();

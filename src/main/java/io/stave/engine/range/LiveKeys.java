@@ -85,18 +85,18 @@ public final class LiveKeys implements RangeSource {
 
     @Override
     public boolean contains(MergedKeys keys) {
-        boolean there = reads.contains(KeyBytes.of(keys.key()));
+        boolean there = reads.points().contains(KeyBytes.of(keys.key()));
         if (!there) {
-            reads.forgetMiss();
+            reads.points().forgetMiss();
         }
         return there;
     }
 
     @Override
     public @Nullable Entry entry(MergedKeys keys) {
-        Entry entry = reads.getEntry(KeyBytes.of(keys.key()));
+        Entry entry = reads.points().getEntry(KeyBytes.of(keys.key()));
         if (entry == null) {
-            reads.forgetMiss();
+            reads.points().forgetMiss();
         }
         return entry;
     }

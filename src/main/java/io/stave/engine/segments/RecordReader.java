@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * a copy, the same fault raises a catchable error. The lengths in a record are trusted only up to the length in the
  * keydir.
  *
+ * <p>A caller that has already read the record from the file passes it as {@code fetched}, in place of the mapping.
+ *
  * <p>Reusable but not thread-safe, so each thread has its own. Must be used inside a reader epoch.
  */
 public final class RecordReader {
@@ -44,6 +46,9 @@ public final class RecordReader {
     private int headLength;
     private boolean compressed;
 
+    /** The position of the record in its {@link #source}. */
+    private int start;
+
     /** The sequence of the last record read. */
     public long sequence() {
         return sequence;
@@ -62,8 +67,20 @@ public final class RecordReader {
      * @throws StoreIOException on an I/O error
      */
     public byte[] value(Segment segment, int offset, int length, byte[] key, int keyOffset, int keyLength) {
+        return value(segment, offset, length, null, key, keyOffset, keyLength);
+    }
+
+    /** The same for a record that may have been fetched. */
+    public byte[] value(
+            Segment segment,
+            int offset,
+            int length,
+            byte @Nullable [] fetched,
+            byte[] key,
+            int keyOffset,
+            int keyLength) {
         try {
-            ByteBuffer bytes = segment.bytes();
+            ByteBuffer bytes = source(segment, offset, length, fetched);
             readHead(segment, bytes, offset, length, keyLength);
             crc.reset();
             if (length <= MAX_SINGLE_COPY) {
@@ -75,7 +92,7 @@ public final class RecordReader {
                         : Arrays.copyOfRange(head, headLength, length);
             }
             byte[] value = new byte[length - headLength];
-            bytes.get(offset + headLength, value);
+            bytes.get(start + headLength, value);
             crc.update(head, RecordFormat.CHECKED_FROM, headLength - RecordFormat.CHECKED_FROM);
             crc.update(value);
             checkCrc(segment, offset);
@@ -95,15 +112,27 @@ public final class RecordReader {
      * {@link #value}.
      */
     public void verify(Segment segment, int offset, int length, byte[] key, int keyOffset, int keyLength) {
+        verify(segment, offset, length, null, key, keyOffset, keyLength);
+    }
+
+    /** The same for a record that may have been fetched. */
+    public void verify(
+            Segment segment,
+            int offset,
+            int length,
+            byte @Nullable [] fetched,
+            byte[] key,
+            int keyOffset,
+            int keyLength) {
         try {
-            ByteBuffer bytes = segment.bytes();
+            ByteBuffer bytes = source(segment, offset, length, fetched);
             readHead(segment, bytes, offset, length, keyLength);
             crc.reset();
             if (length <= MAX_SINGLE_COPY) {
                 crc.update(head, RecordFormat.CHECKED_FROM, length - RecordFormat.CHECKED_FROM);
             } else {
                 crc.update(head, RecordFormat.CHECKED_FROM, headLength - RecordFormat.CHECKED_FROM);
-                updateByChunks(bytes, offset + headLength, length - headLength);
+                updateByChunks(bytes, start + headLength, length - headLength);
             }
             checkCrc(segment, offset);
             checkKey(segment, offset, key, keyOffset, keyLength);
@@ -142,12 +171,11 @@ public final class RecordReader {
     }
 
     /** Verifies a record without checking its key, and returns a copy. Throws like {@link #value}. */
-    public RecordCursor copy(Segment segment, int offset, int length) {
+    public RecordCursor copy(Segment segment, int offset, int length, byte @Nullable [] fetched) {
         try {
-            ByteBuffer bytes = segment.bytes();
-            checkInside(segment, bytes, offset, length);
+            ByteBuffer bytes = source(segment, offset, length, fetched);
             byte[] copy = new byte[length];
-            bytes.get(offset, copy);
+            bytes.get(start, copy);
             ByteBuffer record = ByteBuffer.wrap(copy).order(ByteOrder.LITTLE_ENDIAN);
             int expected = RecordFormat.storedChecksum(record, 0);
             int actual = RecordFormat.checksum(crc, record, 0, length)
@@ -184,9 +212,23 @@ public final class RecordReader {
      * compressed value is returned as a copy. Throws like {@link #value}.
      */
     public Loan lend(Segment segment, int offset, int length, byte[] key, int keyOffset, int keyLength) {
-        verify(segment, offset, length, key, keyOffset, keyLength);
-        if (compressed) {
-            byte[] value = value(segment, offset, length, key, keyOffset, keyLength);
+        return lend(segment, offset, length, null, key, keyOffset, keyLength);
+    }
+
+    /** The same for a record that may have been fetched. */
+    public Loan lend(
+            Segment segment,
+            int offset,
+            int length,
+            byte @Nullable [] fetched,
+            byte[] key,
+            int keyOffset,
+            int keyLength) {
+        if (fetched == null) {
+            verify(segment, offset, length, key, keyOffset, keyLength);
+        }
+        if (fetched != null || compressed) {
+            byte[] value = value(segment, offset, length, fetched, key, keyOffset, keyLength);
             return new Loan(ByteBuffer.wrap(value).asReadOnlyBuffer(), sequence, null);
         }
         Mapping lender = segment.mapping();
@@ -211,12 +253,22 @@ public final class RecordReader {
         }
     }
 
+    private ByteBuffer source(Segment segment, int offset, int length, byte @Nullable [] fetched) {
+        if (fetched != null && length >= RecordFormat.HEADER_LENGTH) {
+            start = 0;
+            return ByteBuffer.wrap(fetched);
+        }
+        ByteBuffer bytes = segment.bytes();
+        checkInside(segment, bytes, offset, length);
+        start = offset;
+        return bytes;
+    }
+
     /**
      * Copies the header, expiry and key, or all of a short record. Throws unless the record's lengths match those from
      * the keydir and the caller.
      */
     private void readHead(Segment segment, ByteBuffer bytes, int offset, int length, int keyLength) {
-        checkInside(segment, bytes, offset, length);
         int wanted = length <= MAX_SINGLE_COPY
                 ? length
                 : Math.min(length, RecordFormat.HEADER_LENGTH + RecordFormat.EXPIRY_LENGTH + keyLength);
@@ -224,7 +276,7 @@ public final class RecordReader {
             head = new byte[Math.max(wanted, 2 * head.length)];
             headView = ByteBuffer.wrap(head).order(ByteOrder.LITTLE_ENDIAN);
         }
-        bytes.get(offset, head, 0, wanted);
+        bytes.get(start, head, 0, wanted);
         int flags = RecordFormat.flags(headView, 0);
         int claimedKey = RecordFormat.keyLength(headView, 0);
         headLength = RecordFormat.keyOffset(0, flags) + claimedKey;
@@ -278,7 +330,7 @@ public final class RecordReader {
     private RuntimeException mismatch(
             Segment segment, ByteBuffer bytes, int offset, int length, int keyLength, int claimedKey, long claimed) {
         crc.reset();
-        updateByChunks(bytes, offset + RecordFormat.CHECKED_FROM, length - RecordFormat.CHECKED_FROM);
+        updateByChunks(bytes, start + RecordFormat.CHECKED_FROM, length - RecordFormat.CHECKED_FROM);
         int actual = (int) crc.getValue() ^ RecordFormat.mask(segment.storeId(), segment.id(), offset);
         if (claimed == length && actual == RecordFormat.storedChecksum(headView, 0)) {
             return new KeyCollisionException(segment.name(), offset);

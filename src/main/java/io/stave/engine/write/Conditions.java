@@ -61,8 +61,8 @@ final class Conditions {
      */
     void read(Write write) {
         if (write.toRead) {
-            write.observed =
-                    reads.observe(write.high, write.low, write.key, write.condition == Write.Condition.PRESENT);
+            write.observed = reads.points()
+                    .observe(write.high, write.low, write.key, write.condition == Write.Condition.PRESENT);
             write.toRead = false;
         }
     }

@@ -62,7 +62,7 @@ public final class PutExpiry {
 
     private @Nullable ObservedVersion observe(KeyBytes key) {
         Fingerprint fingerprint = reads.fingerprint(key);
-        ObservedVersion now = reads.observe(fingerprint.high, fingerprint.low, key, false);
+        ObservedVersion now = reads.points().observe(fingerprint.high, fingerprint.low, key, false);
         return now == null || clock.expired(now.expiry()) ? null : now;
     }
 }

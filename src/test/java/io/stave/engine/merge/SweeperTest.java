@@ -93,7 +93,7 @@ class SweeperTest {
     }
 
     private boolean shows(String key) {
-        return components.reads.get(KeyBytes.of(key.getBytes(UTF_8))) != null;
+        return components.reads.points().get(KeyBytes.of(key.getBytes(UTF_8))) != null;
     }
 
     private SegmentStats segment(long id) {
@@ -492,8 +492,8 @@ class SweeperTest {
         put("a", 100, START + 10);
         clock.set(START + 10);
         assertFalse(shows("a"));
-        assertNull(components.reads.getEntry(KeyBytes.of("a".getBytes(UTF_8))));
+        assertNull(components.reads.points().getEntry(KeyBytes.of("a".getBytes(UTF_8))));
         clock.set(START + 9);
-        assertNotNull(components.reads.getEntry(KeyBytes.of("a".getBytes(UTF_8))));
+        assertNotNull(components.reads.points().getEntry(KeyBytes.of("a".getBytes(UTF_8))));
     }
 }

@@ -420,6 +420,16 @@ public final class GateDirectory implements StoreDirectory {
         }
 
         @Override
+        public boolean readFile(ByteBuffer target, int offset) {
+            try {
+                before(FileOp.READ, name, offset, target.remaining());
+            } catch (IOException e) {
+                return false;
+            }
+            return mapping.readFile(target, offset);
+        }
+
+        @Override
         public ByteBuffer lend(int offset, int length) {
             beforeMemory(FileOp.LEND, name, length);
             return mapping.lend(offset, length);
