@@ -1,0 +1,253 @@
+package io.stave.engine.common;
+
+import java.security.PrivilegedAction;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The thread pool and timer that all stores share. Threads exit after two idle seconds, or with the last client.
+ *
+ * <p>The pool has no queue and no limit, because any task may block forever on a disk or in user code. Timers are
+ * coarse: one thread runs all clients that are due, and while any is left waiting, each tick adds twice as many threads
+ * as the last. The timer thread itself runs clients only if no other thread can be created.
+ */
+public final class Scheduler {
+
+    public static final Scheduler SHARED = new Scheduler(Scheduler::newThread);
+
+    static final long NEVER = Long.MAX_VALUE;
+
+    private static final long ORIGIN = System.nanoTime();
+    private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long KEEP_ALIVE_SECONDS = 2;
+    private static final String IDLE = "stave-idle";
+
+    /** A user of the timer. It stores its own deadline, so that scheduling cannot fail on a full heap. */
+    interface Client {
+        /** The time of the next run by {@link #now}, or {@link #NEVER}. */
+        long due();
+
+        /** Runs the client unless it is already running. A {@code borrowed} thread must be returned soon. */
+        void runHere(boolean borrowed);
+    }
+
+    private final ThreadFactory factory;
+    private final Set<Client> clients = ConcurrentHashMap.newKeySet();
+
+    // Written under this monitor.
+    private @Nullable Pool pool;
+    private volatile boolean hasTimer;
+    private long nextTick = NEVER;
+
+    /** The threads that serve the clients until none is left. */
+    private final class Pool {
+        final Set<Thread> threads = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+        final ExecutorService executor = new ThreadPoolExecutor(
+                0, Integer.MAX_VALUE, KEEP_ALIVE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), body -> {
+                    Thread thread = factory.newThread(body);
+                    threads.add(thread);
+                    return thread;
+                });
+    }
+
+    public Scheduler(ThreadFactory factory) {
+        this.factory = factory;
+    }
+
+    /** Creates a thread that retains nothing of its creator, which may belong to an application that it outlives. */
+    @SuppressWarnings("removal") // before Java 24, a thread retains the class loaders on its creator's stack
+    private static Thread newThread(Runnable body) {
+        PrivilegedAction<Thread> create = () -> new Thread(null, body, IDLE, 0, false);
+        Thread thread =
+                Runtime.version().feature() < 24 ? java.security.AccessController.doPrivileged(create) : create.run();
+        thread.setContextClassLoader(Scheduler.class.getClassLoader());
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    /** Monotonic, non-negative nanoseconds. */
+    public static long now() {
+        return System.nanoTime() - ORIGIN;
+    }
+
+    /**
+     * Starts a task at once, with the given thread name and the caller's context class loader.
+     *
+     * @throws OutOfMemoryError if no thread is idle and none can be created
+     */
+    public CompletableFuture<?> start(String name, Runnable task) {
+        ClassLoader loader = Thread.currentThread().getContextClassLoader();
+        CompletableFuture<?> ended = new CompletableFuture<>();
+        execute(() -> {
+            try {
+                label(name, loader);
+                task.run();
+            } finally {
+                label(IDLE, Scheduler.class.getClassLoader());
+                ended.complete(null);
+            }
+        });
+        return ended;
+    }
+
+    /** Like {@link #start}, but returns false if there is no thread for the task. */
+    public boolean tryRun(String name, Runnable task) {
+        try {
+            var unused = start(name, task);
+            return true;
+        } catch (OutOfMemoryError e) {
+            return false;
+        }
+    }
+
+    static void label(String name, @Nullable ClassLoader loader) {
+        Thread current = Thread.currentThread();
+        current.setName(name);
+        if (current.getContextClassLoader() != loader) {
+            current.setContextClassLoader(loader);
+        }
+    }
+
+    synchronized void execute(Runnable task) {
+        pool().executor.execute(task);
+    }
+
+    private Pool pool() {
+        if (pool == null) {
+            pool = new Pool();
+        }
+        return pool;
+    }
+
+    synchronized void register(Client client) {
+        clients.add(client);
+    }
+
+    /** Removes a client. After the last one, waits for the threads to exit. */
+    void unregister(Client client) {
+        Pool ending;
+        synchronized (this) {
+            ending = pool;
+            if (!clients.remove(client) || !clients.isEmpty() || ending == null) {
+                return;
+            }
+            pool = null;
+            hasTimer = false;
+            nextTick = NEVER;
+            notifyAll();
+        }
+        ending.executor.shutdown();
+        boolean interrupted = Thread.interrupted();
+        long deadline = now() + TimeUnit.SECONDS.toNanos(KEEP_ALIVE_SECONDS); // a task may belong to no client
+        for (Thread thread : List.copyOf(ending.threads)) {
+            try {
+                TimeUnit.NANOSECONDS.timedJoin(thread, thread == Thread.currentThread() ? 0 : deadline - now());
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Announces a client's new deadline. Returns false if the timer has no thread; the next call retries. */
+    synchronized boolean schedule(long due) {
+        if (due < nextTick) {
+            nextTick = due;
+            notifyAll();
+        }
+        try {
+            if (nextTick != NEVER) {
+                startTimer();
+            }
+            return true;
+        } catch (OutOfMemoryError e) {
+            return false;
+        }
+    }
+
+    /** Starts the timer thread if necessary, or throws {@code OutOfMemoryError}. */
+    void startTimer() {
+        if (!hasTimer) {
+            synchronized (this) {
+                if (!hasTimer && !clients.isEmpty()) {
+                    Pool owner = pool();
+                    execute(() -> runTimer(owner));
+                    hasTimer = true;
+                }
+            }
+        }
+    }
+
+    private void runTimer(Pool owner) {
+        Thread.currentThread().setName("stave-timer");
+        int threads = 0;
+        for (long lastTick = -TICK_NANOS; awaitTick(owner, lastTick + TICK_NANOS); ) {
+            long now = now();
+            long earliest = NEVER;
+            try {
+                int waiting = 0;
+                for (Client client : clients) {
+                    long due = client.due();
+                    earliest = Math.min(earliest, due);
+                    waiting += due <= now ? 1 : 0;
+                }
+                threads = Math.min(waiting, earliest <= lastTick ? Math.max(1, 2 * threads) : 1);
+                dispatch(owner, threads);
+            } catch (OutOfMemoryError e) {
+                earliest = now;
+            }
+            lastTick = now;
+            boolean unused = schedule(earliest);
+        }
+    }
+
+    /** Returns false once the pool has been shut down. */
+    private synchronized boolean awaitTick(Pool owner, long notBefore) {
+        while (pool == owner) {
+            long delay = Math.max(nextTick, notBefore) - now();
+            if (delay <= 0) {
+                nextTick = NEVER;
+                return true;
+            }
+            try {
+                TimeUnit.NANOSECONDS.timedWait(this, delay);
+            } catch (InterruptedException | OutOfMemoryError e) {
+                // All stores depend on this thread (I13).
+            }
+        }
+        return false;
+    }
+
+    private void dispatch(Pool owner, int threads) {
+        try {
+            synchronized (this) {
+                for (int i = 0; i < threads && pool == owner; i++) {
+                    execute(() -> runDue(false));
+                }
+            }
+        } catch (OutOfMemoryError e) {
+            runDue(true);
+        }
+    }
+
+    private void runDue(boolean borrowed) {
+        long now = now();
+        for (Client client : clients) {
+            if (client.due() <= now) {
+                client.runHere(borrowed);
+            }
+        }
+    }
+}
