@@ -2,6 +2,7 @@ package io.stave;
 
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.TransactionRunner;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -409,7 +410,8 @@ public interface Stave extends StaveReader {
      *     argument. If it throws, nothing is written and the exception propagates to the caller
      * @param options options for this write
      * @return the result of the last call to the function
-     * @throws IllegalStateException if the function itself writes the key on every call, which would retry forever
+     * @throws IllegalStateException if the function itself writes the key in a second call. That write is refused; the
+     *     one from the earlier call stays applied
      * @since 0.2
      */
     byte @Nullable [] update(byte[] key, UnaryOperator<byte @Nullable []> function, WriteOptions options);
@@ -536,11 +538,22 @@ public interface Stave extends StaveReader {
      * @throws TransactionConflictException if {@value Transaction#MAX_ATTEMPTS} attempts conflicted
      * @throws IllegalArgumentException if {@code options} concern expiry, which each put chooses for itself, or the
      *     transaction exceeds {@value #MAX_BATCH_BYTES} bytes
-     * @throws IllegalStateException if this thread is already running a transaction, on any store
+     * @throws IllegalStateException if this thread is already running a transaction, on any store, or the function
+     *     repeats a direct write to a key that it has read
      * @since 0.4
      */
     default <R extends @Nullable Object> R transaction(Function<Transaction, R> function, WriteOptions options) {
-        return TransactionRunner.run(this, function, options);
+        Objects.requireNonNull(function, "function");
+        return TransactionRunner.run(this, options, () -> {
+            Transaction tx = new Transaction(this);
+            return new TransactionRunner.Attempt<R>(
+                    () -> tx.run(function),
+                    tx.keysRead(),
+                    tx.keysWritten(),
+                    tx::versionRead,
+                    tx::validation,
+                    tx::toBatch);
+        });
     }
 
     /**

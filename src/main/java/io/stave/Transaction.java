@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +36,10 @@ import org.jspecify.annotations.Nullable;
  * keys are read at different times, however, so an attempt that is going to be retried may see a combination of values
  * that never existed. The function should therefore have no side effects, and must terminate on such values. The caller
  * never receives the result of such an attempt, nor an exception or {@link AssertionError} from it.
+ *
+ * <p><b>Direct writes.</b> If the function writes a key that it has read through the store or a view instead of the
+ * transaction, that write is applied at once and invalidates the attempt. If a retry does so again, the write throws
+ * {@link IllegalStateException}; the first one stays applied. Writes by other threads count as ordinary conflicts.
  *
  * <p><b>Contention.</b> Transactions that conflict queue for their keys, so they do not starve each other. They wait up
  * to five seconds per attempt and then proceed regardless. Other writes never queue, and can exhaust the attempts of a
@@ -153,9 +158,20 @@ public final class Transaction {
         delete(storeKey(typed, key));
     }
 
-    /** Rejects all further reads and writes. */
-    void end() {
-        ended = true;
+    /** Runs the function, and then rejects all further reads and writes. */
+    <R extends @Nullable Object> R run(Function<Transaction, R> function) {
+        try {
+            return function.apply(this);
+        } finally {
+            ended = true;
+        }
+    }
+
+    /** Returns the version at which a key was read, or null if it was not read. */
+    @Nullable
+    Long versionRead(ByteBuffer key) {
+        Value read = reads.get(key);
+        return read == null ? null : read.version;
     }
 
     Set<ByteBuffer> keysRead() {

@@ -165,7 +165,7 @@ class TransactionTest {
     void transactionThrowsConflictAfterMaxAttempts() {
         Consumer<Transaction> body = tx -> {
             tx.put(numbers, "b", tx.getOrDefault(numbers, "a", 0L));
-            numbers.put("a", 1L);
+            CompletableFuture.runAsync(() -> numbers.put("a", 1L)).join();
         };
         assertThrows(TransactionConflictException.class, () -> run(body));
         assertEquals(Transaction.MAX_ATTEMPTS, attempts.get());

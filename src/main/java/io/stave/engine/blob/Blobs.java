@@ -21,6 +21,7 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.ObsoleteFiles;
+import io.stave.engine.write.DirectWriteGuard;
 import io.stave.engine.write.Write;
 import java.io.Closeable;
 import java.io.IOException;
@@ -200,7 +201,7 @@ public final class Blobs {
             return version;
         } catch (StoreFailedException e) {
             throw e;
-        } catch (StaveException e) {
+        } catch (StaveException | DirectWriteGuard.RefusedException e) {
             delete(blob.id());
             throw e;
         }

@@ -300,6 +300,9 @@ public final class WriteQueue implements Barrier {
     /** Evaluates the conditions and assigns sequences. Returns false if the request must re-read its keys. */
     private boolean admit(WriteRequest request) {
         boolean decided = request.decide(conditions, groups, nextSequence);
+        if (request.version() != 0) {
+            DirectWriteGuard.check(this, request);
+        }
         nextSequence += request.sequences();
         return decided;
     }

@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +41,8 @@ public final class WriteRequest {
     /** Run by the leader after the group is published. Set only for barriers. */
     private final @Nullable Runnable task;
 
-    private final boolean ofBatch;
+    /** The caller's batch, or null for a single write or a barrier. */
+    private final @Nullable Batch source;
 
     /** The batch, until it has been converted into writes and conditions. */
     private @Nullable Translation batch;
@@ -86,7 +88,7 @@ public final class WriteRequest {
         this.writes = writes;
         this.conditions = conditions;
         this.batch = batch;
-        this.ofBatch = batch != null;
+        this.source = batch == null ? null : batch.batch();
         this.task = task;
     }
 
@@ -140,6 +142,31 @@ public final class WriteRequest {
     /** Whether the records are copied before the request joins a group. */
     boolean isLarge() {
         return bytes > LARGE && count > 0;
+    }
+
+    /** Visits the key of each record, with true for a put and false for a delete. */
+    void forEachKey(BiConsumer<ByteBuffer, Boolean> action) {
+        if (source == null) {
+            for (Write write : writes) {
+                action.accept(
+                        ByteBuffer.wrap(write.key.array(), write.key.offset(), write.key.length()), write.isPut());
+            }
+            return;
+        }
+        source.forEach(new Batch.Visitor() {
+            @Override
+            public void put(ByteBuffer key, ByteBuffer value, WriteOptions options) {
+                action.accept(key, true);
+            }
+
+            @Override
+            public void delete(ByteBuffer key) {
+                action.accept(key, false);
+            }
+
+            @Override
+            public void require(ByteBuffer key, long expectedVersion) {}
+        });
     }
 
     // ---- before the lock
@@ -252,7 +279,7 @@ public final class WriteRequest {
             group = groups.addLarge(copied);
         }
         group.require(durability);
-        group.batches += ofBatch ? 1 : 0;
+        group.batches += source != null ? 1 : 0;
         if (task != null) {
             group.addTask(task);
         }

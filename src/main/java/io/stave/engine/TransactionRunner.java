@@ -1,13 +1,22 @@
-package io.stave;
+package io.stave.engine;
 
-import java.util.Objects;
+import io.stave.Batch;
+import io.stave.Stave;
+import io.stave.StaveException;
+import io.stave.Transaction;
+import io.stave.TransactionConflictException;
+import io.stave.WriteOptions;
+import io.stave.engine.common.Pause;
+import io.stave.engine.write.DirectWriteGuard;
+import java.nio.ByteBuffer;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The retry loop of {@link Stave#transaction(Function, WriteOptions)}. */
-final class TransactionRunner {
+public final class TransactionRunner {
 
     private static final int ATTEMPTS_PER_PAUSE = 16;
     private static final long MAX_PAUSE_NANOS = 1_000_000;
@@ -17,8 +26,22 @@ final class TransactionRunner {
 
     private TransactionRunner() {}
 
-    static <R extends @Nullable Object> R run(Stave store, Function<Transaction, R> function, WriteOptions options) {
-        Objects.requireNonNull(function, "function");
+    /**
+     * The parts of a {@link Transaction} that are not public API.
+     *
+     * @param function runs the caller's function and ends the transaction
+     * @param keysRead a live view, like {@code keysWritten}
+     */
+    public record Attempt<R extends @Nullable Object>(
+            Supplier<R> function,
+            Set<ByteBuffer> keysRead,
+            Set<ByteBuffer> keysWritten,
+            Function<ByteBuffer, @Nullable Long> versionRead,
+            Supplier<Batch> validation,
+            Supplier<Batch> commit) {}
+
+    /** Runs new attempts until one commits. */
+    public static <R extends @Nullable Object> R run(Stave store, WriteOptions options, Supplier<Attempt<R>> attempts) {
         if (options.timeToLive() != null || options.expiry() != null || options.keepExpiry()) {
             throw new IllegalArgumentException("expiry applies to a single put: pass it to Transaction.put instead");
         }
@@ -27,43 +50,44 @@ final class TransactionRunner {
             throw new IllegalStateException("transactions cannot be nested: pass the outer Transaction on instead");
         }
         RUNNING.set(true);
-        try (TransactionLocks locks = new TransactionLocks(store)) {
-            return retry(store, function, options, locks);
+        try (RetryLocks locks = new RetryLocks(store)) {
+            return retry(store, attempts, options, locks);
         } finally {
             RUNNING.remove();
         }
     }
 
     private static <R extends @Nullable Object> R retry(
-            Stave store, Function<Transaction, R> function, WriteOptions options, TransactionLocks locks) {
-        Transaction previous = null;
+            Stave store, Supplier<Attempt<R>> attempts, WriteOptions options, RetryLocks locks) {
+        DirectWriteGuard guard = new DirectWriteGuard(
+                store instanceof Engine engine ? engine.components.writeQueue : null,
+                "Use Transaction.put or Transaction.delete instead.");
+        Attempt<R> previous = null;
         Throwable failure = null;
         for (int attempt = 0; attempt < Transaction.MAX_ATTEMPTS; attempt++) {
             if (previous != null) {
-                locks.acquire(previous);
+                locks.acquire(previous.keysRead(), previous.keysWritten());
                 backOff(attempt);
             }
-            Transaction transaction = new Transaction(store);
+            Attempt<R> transaction = attempts.get();
             previous = transaction;
             failure = null;
             R result;
             Batch batch;
             try {
-                result = function.apply(transaction);
-                batch = transaction.toBatch();
+                result = guard.run(transaction.function(), transaction.versionRead());
+                batch = transaction.commit().get();
             } catch (Exception | AssertionError e) { // other JVM languages throw checked exceptions here too
                 if (!conflicted(store, transaction, e)) {
                     throw e;
                 }
                 failure = e;
                 continue;
-            } finally {
-                transaction.end();
             }
             if (batch.count() == 0 && batch.conditions() == 1) {
                 return result; // a single read is consistent by itself
             }
-            locks.acquireIfContended(transaction);
+            locks.acquireIfContended(transaction.keysRead(), transaction.keysWritten());
             if (store.apply(batch, options).applied()) {
                 return result;
             }
@@ -77,15 +101,15 @@ final class TransactionRunner {
      */
     private static void backOff(int attempt) {
         if (attempt % ATTEMPTS_PER_PAUSE == 0) {
-            LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(MAX_PAUSE_NANOS));
+            Pause.uninterruptibly(ThreadLocalRandom.current().nextLong(MAX_PAUSE_NANOS));
         }
     }
 
     /** Returns whether a read is out of date, in which case the failure may be due to an inconsistent state. */
-    private static boolean conflicted(Stave store, Transaction transaction, Throwable failure) {
+    private static boolean conflicted(Stave store, Attempt<?> transaction, Throwable failure) {
         try {
             return transaction.keysRead().size() > 1
-                    && !store.apply(transaction.validation()).applied();
+                    && !store.apply(transaction.validation().get()).applied();
         } catch (StaveException | IllegalArgumentException e) {
             // The reads cannot be validated, so the failure must not be reported as if it were genuine.
             if (!e.equals(failure)) {
