@@ -8,6 +8,7 @@ import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -45,7 +46,7 @@ public final class Scheduler {
     private final Set<Client> clients = ConcurrentHashMap.newKeySet();
 
     // Written under this monitor.
-    private @Nullable Pool pool;
+    private volatile @Nullable Pool pool;
     private volatile boolean hasTimer;
     private long nextTick = NEVER;
 
@@ -118,11 +119,16 @@ public final class Scheduler {
         }
     }
 
-    synchronized void execute(Runnable task) {
-        pool().executor.execute(task);
+    void execute(Runnable task) {
+        Pool current = pool;
+        try {
+            (current == null ? pool() : current).executor.execute(task);
+        } catch (RejectedExecutionException e) {
+            execute(task); // the last client has just shut that pool down
+        }
     }
 
-    private Pool pool() {
+    private synchronized Pool pool() {
         if (pool == null) {
             pool = new Pool();
         }
