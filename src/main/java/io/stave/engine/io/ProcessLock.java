@@ -12,11 +12,11 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -34,10 +34,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProcessLock implements Closeable {
 
-    /** All statics are guarded by the class monitor. Keys consist of the directory's identity and the file name. */
-    private static final Set<String> HELD = new HashSet<>();
+    private static final Set<String> HELD = ConcurrentHashMap.newKeySet();
 
-    private static final Map<String, RetainedChannel> RETAINED = new HashMap<>();
+    private static final Map<String, RetainedChannel> RETAINED = new ConcurrentHashMap<>();
 
     /** A process that probes the lock holds a region briefly, so reacquiring needs retries. */
     private static final int ATTEMPTS = 100;
@@ -48,7 +47,7 @@ final class ProcessLock implements Closeable {
     private final PinnedDirectory directory;
     private final String name;
 
-    // Guarded by the class monitor.
+    // Guarded by the monitor of the key.
     private AsynchronousFileChannel channel;
     private @Nullable Object fileKey;
     private @Nullable Regions regions;
@@ -109,15 +108,18 @@ final class ProcessLock implements Closeable {
         }
     }
 
+    /**
+     * Identifies a lock file. The interned key is its monitor: with a global one, a hung disk would block all stores.
+     */
     private static String key(PinnedDirectory directory, String name) throws IOException {
         Object directoryKey = directory.fileKey("");
-        return (directoryKey == null ? directory.path().toRealPath() : directoryKey) + "/" + name;
+        return ((directoryKey == null ? directory.path().toRealPath() : directoryKey) + "/" + name).intern();
     }
 
     /** Acquires the lock, or returns null if it is already held. */
     static @Nullable ProcessLock tryLock(PinnedDirectory directory, String name) throws IOException {
-        synchronized (ProcessLock.class) {
-            String key = key(directory, name);
+        String key = key(directory, name);
+        synchronized (key) {
             return HELD.contains(key) ? null : tryLock(key, directory, name);
         }
     }
@@ -149,8 +151,8 @@ final class ProcessLock implements Closeable {
      * permission.
      */
     static boolean isHeld(PinnedDirectory directory, String name) throws IOException {
-        synchronized (ProcessLock.class) {
-            String key = key(directory, name);
+        String key = key(directory, name);
+        synchronized (key) {
             return HELD.contains(key) || directory.use(name, file -> isHeldElsewhere(key + " looked at", file));
         }
     }
@@ -206,7 +208,7 @@ final class ProcessLock implements Closeable {
      * @throws LockLostException if another process holds it or has held it
      */
     void renew() throws IOException {
-        synchronized (ProcessLock.class) {
+        synchronized (key) {
             if (!channel.isOpen() || fileKey == null) {
                 return; // released, or on Windows, where locks are reliable and the file cannot be deleted
             }
@@ -284,7 +286,7 @@ final class ProcessLock implements Closeable {
 
     @Override
     public void close() throws IOException {
-        synchronized (ProcessLock.class) {
+        synchronized (key) {
             if (!channel.isOpen()) {
                 return;
             }

@@ -22,9 +22,12 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -41,6 +44,31 @@ class ProcessLockTest {
         assertEquals("", outcome.err());
         assertEquals(0, outcome.exit());
         return outcome.out().strip();
+    }
+
+    /** Opening a named pipe blocks like a hung disk. Every roll and MANIFEST update renews the lock. */
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void hungLockFileDoesNotBlockTheLocksOfOtherDirectories(@TempDir Path other) throws Exception {
+        Path pipe = other.resolve("LOCK");
+        assertEquals(0, new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor());
+        try (StoreDirectory hung = RealDirectory.open(other);
+                StoreDirectory healthy = RealDirectory.open(path);
+                Closeable lock = healthy.tryLock("LOCK")) {
+            assertNotNull(lock);
+            healthy.keepLock();
+            Background<Boolean> probe = Background.run(() -> hung.isLocked("LOCK"));
+            try {
+                Background.await(
+                        () -> Arrays.toString(probe.thread().getStackTrace()).contains("AsynchronousFileChannel.open"));
+                Background<Boolean> renewal = Background.start(healthy::keepLock);
+                Background.await(() -> renewal.done() || renewal.thread().getState() == Thread.State.BLOCKED);
+                assertTrue(renewal.done() && renewal.join());
+            } finally {
+                Files.newOutputStream(pipe).close();
+                probe.join();
+            }
+        }
     }
 
     @Test
