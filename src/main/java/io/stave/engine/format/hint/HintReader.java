@@ -185,7 +185,7 @@ public final class HintReader implements AutoCloseable {
     /** Like {@link #read(HintVisitor)}, but reuses the caller's window. */
     public void read(FileWindow window, HintVisitor visitor) throws BadHintException {
         try {
-            open(window);
+            window.open(file, blocksEnd);
             walk(window, null);
             walk(window, visitor);
         } catch (IOException e) {
@@ -198,7 +198,7 @@ public final class HintReader implements AutoCloseable {
     /** Visits all entries in a single pass, so some may have been visited when it throws. */
     public void readOnce(FileWindow window, HintVisitor visitor) throws BadHintException {
         try {
-            open(window);
+            window.open(file, blocksEnd);
             walk(window, visitor);
         } catch (IOException e) {
             throw new BadHintException(file.name(), "it cannot be read", e);
@@ -212,12 +212,12 @@ public final class HintReader implements AutoCloseable {
      * is closed.
      */
     public HintWalk walk(long from) {
-        return new HintWalk(this, FileHeader.LENGTH, from);
+        return new HintWalk(this, from);
     }
 
     /** Estimates the bytes read by a full {@link #walk(long)}, which reads the file once per slice. */
     public long walkedBytes() {
-        return isSorted() ? blocksEnd * (1 + blocksEnd / HintSorter.MAX_BYTES) : blocksEnd;
+        return blocksEnd * (1 + blocksEnd / HintSorter.MAX_BYTES);
     }
 
     /**
@@ -380,15 +380,6 @@ public final class HintReader implements AutoCloseable {
         checkCount(seen);
     }
 
-    /** Opens a window over the blocks. */
-    void open(FileWindow window) {
-        window.open(file, blocksEnd);
-    }
-
-    long blocksEnd() {
-        return blocksEnd;
-    }
-
     long segmentLength() {
         return segmentLength;
     }
@@ -416,7 +407,7 @@ public final class HintReader implements AutoCloseable {
     }
 
     /** Throws unless the entry count matches the header. */
-    void checkCount(long seen) throws BadHintException {
+    private void checkCount(long seen) throws BadHintException {
         if (seen != entries) {
             throw new BadHintException(
                     file.name(),
@@ -428,7 +419,7 @@ public final class HintReader implements AutoCloseable {
     }
 
     /** Loads and verifies the block at {@code at}, and returns its payload length. */
-    int verifiedPayload(FileWindow window, long at) throws IOException, BadHintException {
+    private int verifiedPayload(FileWindow window, long at) throws IOException, BadHintException {
         if (!window.load(at, HintFormat.BLOCK_HEADER_LENGTH)) {
             throw badBlock(at, "is cut off");
         }
