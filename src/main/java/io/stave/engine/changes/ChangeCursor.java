@@ -36,10 +36,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChangeCursor implements Changes.Cursor {
 
+    private final StoreChanges feed;
     private final StoreChanges.Store store;
     private final ChangeSource source;
     private final ReadPath reads;
     private final boolean values;
+    private final boolean deletes;
     private final ChangeSearch search;
 
     private final Fingerprint fingerprint = new Fingerprint();
@@ -66,12 +68,20 @@ final class ChangeCursor implements Changes.Cursor {
 
     private volatile boolean closed;
 
-    ChangeCursor(StoreChanges.Store store, byte[] prefix, boolean values, ResumeToken start, int maxWindow) {
+    ChangeCursor(
+            StoreChanges feed,
+            StoreChanges.Store store,
+            boolean values,
+            boolean deletes,
+            ChangeSearch search,
+            ResumeToken start) {
+        this.feed = feed;
         this.store = store;
         this.source = store.source();
         this.reads = store.reads();
         this.values = values;
-        this.search = new ChangeSearch(reads, prefix, maxWindow);
+        this.deletes = deletes;
+        this.search = search;
         this.baseline = start.baseline();
         this.position = start.position();
         this.version = start.version();
@@ -150,13 +160,13 @@ final class ChangeCursor implements Changes.Cursor {
     }
 
     private Window search() throws IOException {
-        source.follow();
+        feed.follow();
         if (needsSync) {
             source.sync();
             needsSync = false;
         }
         ChangeSource.DurableState moment = source.now();
-        StoreChanges.checkComplete(source, Math.max(position, baseline));
+        feed.checkComplete(Math.max(position, baseline));
         StoreChanges.checkSameHistory(source, witness, epoch);
         Window found = search.find(moment, position, exact);
         exact &= found.end() != End.MERGED;
@@ -216,7 +226,7 @@ final class ChangeCursor implements Changes.Cursor {
         if (record == null) {
             throw new SegmentReplacedException(place.segment().name());
         }
-        if (record.tombstone() && !source.hasDeletes()) {
+        if (record.tombstone() && !deletes) {
             return null;
         }
         store.hash().hash(record.buffer(), record.keyPosition(), record.keyLength(), fingerprint);
@@ -252,7 +262,7 @@ final class ChangeCursor implements Changes.Cursor {
         }
         boolean durable = present && search.isDurable(newest);
         boolean catchingUp = window != null && window.end() != End.HEAD;
-        if (durable && catchingUp && !source.hasDeletes()) {
+        if (durable && catchingUp && !deletes) {
             dependOn(source.visible()); // puts alone never form a consistent state, so the version may advance
             return true;
         }
@@ -320,7 +330,7 @@ final class ChangeCursor implements Changes.Cursor {
         skipAhead();
         // No later record will report the expiry, so report it here.
         boolean expired = record.hasExpiry() && newestVersion(record) <= record.sequence();
-        return expired && source.hasDeletes() ? deletion(record) : null;
+        return expired && deletes ? deletion(record) : null;
     }
 
     private boolean hasExpired(RecordCursor record) {

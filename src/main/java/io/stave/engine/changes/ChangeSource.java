@@ -31,11 +31,6 @@ public interface ChangeSource {
     /** Records that the feed is in use. Call this periodically so that merges retain tombstones. */
     void follow();
 
-    /** Whether the feed includes deletes. */
-    default boolean hasDeletes() {
-        return true;
-    }
-
     /** Returns the current durable state. */
     DurableState now();
 

@@ -18,6 +18,9 @@ public final class StoreChanges implements Changes {
     private final byte[] prefix;
     private final boolean values;
 
+    /** A feed without deletes needs no tombstone retention and never loses changes. */
+    private final boolean deletes;
+
     /** The components shared by all cursors of a store. */
     public record Store(
             StoreId id,
@@ -28,16 +31,17 @@ public final class StoreChanges implements Changes {
             ExpiryClock clock,
             EventDispatcher events) {}
 
-    private StoreChanges(Store store, byte[] prefix, boolean values) {
+    private StoreChanges(Store store, byte[] prefix, boolean values, boolean deletes) {
         this.store = store;
         this.prefix = prefix;
         this.values = values;
+        this.deletes = deletes;
     }
 
     /** Returns the feed for keys that begin with {@code prefix}. */
-    public static Changes of(Store store, byte[] prefix) {
+    public static StoreChanges of(Store store, byte[] prefix) {
         store.reads.ensureOpen();
-        return new StoreChanges(store, prefix.clone(), true);
+        return new StoreChanges(store, prefix.clone(), true, true);
     }
 
     @Override
@@ -47,20 +51,18 @@ public final class StoreChanges implements Changes {
 
     @Override
     public Changes keysOnly() {
-        return new StoreChanges(store, prefix, false);
+        return new StoreChanges(store, prefix, false, deletes);
     }
 
     @Override
     public Changes putsOnly() {
-        Store puts = new Store(
-                store.id, new PutSource(store.source), store.reads, store.hash, store.blobs, store.clock, store.events);
-        return new StoreChanges(puts, prefix, values);
+        return new StoreChanges(store, prefix, values, false);
     }
 
     @Override
     public long since() {
         store.reads.ensureOpen();
-        return store.source.from();
+        return completeFrom();
     }
 
     @Override
@@ -69,20 +71,20 @@ public final class StoreChanges implements Changes {
             throw new IllegalArgumentException("version must not be negative: " + version);
         }
         store.reads.ensureOpen();
-        store.source.follow();
+        follow();
         if (version > 0) {
-            checkComplete(store.source, version);
+            checkComplete(version);
         }
         if (version > store.source.newest()) {
             throw new ChangesLostException(
                     version, "this store has not reached that version, so it is from another store");
         }
-        return new ChangeCursor(store, prefix, values, start(store, version), ChangeSearch.MAX_WINDOW);
+        return cursor(start(version), ChangeSearch.MAX_WINDOW);
     }
 
     /** Returns the state of a consumer that has all changes up to a version. */
-    static ResumeToken start(Store store, long version) {
-        long baseline = version == 0 ? store.source.from() : 0;
+    ResumeToken start(long version) {
+        long baseline = version == 0 ? completeFrom() : 0;
         // A read-only store may lag behind the version, and then does not know its epoch yet.
         long witness = Math.min(Math.max(version, baseline), store.source.visible());
         return new ResumeToken(store.id, store.source.history().idAt(witness), witness, version, version, baseline);
@@ -99,9 +101,24 @@ public final class StoreChanges implements Changes {
             throw otherHistory(start.witness());
         }
         checkSameHistory(store.source, start.witness(), start.epoch());
-        store.source.follow();
-        checkComplete(store.source, Math.max(start.position(), start.baseline()));
-        return new ChangeCursor(store, prefix, values, start, ChangeSearch.MAX_WINDOW);
+        follow();
+        checkComplete(Math.max(start.position(), start.baseline()));
+        return cursor(start, ChangeSearch.MAX_WINDOW);
+    }
+
+    ChangeCursor cursor(ResumeToken start, int maxWindow) {
+        return new ChangeCursor(this, store, values, deletes, new ChangeSearch(store.reads, prefix, maxWindow), start);
+    }
+
+    /** Makes merges retain the tombstones that this feed needs. */
+    void follow() {
+        if (deletes) {
+            store.source.follow();
+        }
+    }
+
+    private long completeFrom() {
+        return deletes ? store.source.from() : 0;
     }
 
     /** Throws unless this version was written in this epoch. */
@@ -120,8 +137,8 @@ public final class StoreChanges implements Changes {
     }
 
     /** Throws if changes after this version may be missing from the states returned so far. */
-    static void checkComplete(ChangeSource source, long version) {
-        long from = source.from();
+    void checkComplete(long version) {
+        long from = completeFrom();
         if (version < from) {
             throw new ChangesLostException(
                     version, "the feed is complete from version " + from + " on; merges have dropped older deletes");

@@ -46,7 +46,8 @@ class CatchUpTest {
 
     private static Changes.Cursor cursor(Stave store) {
         StoreChanges.Store changes = StoreInternals.changes(store);
-        return new ChangeCursor(changes, new byte[0], true, StoreChanges.start(changes, 0), WINDOW);
+        StoreChanges feed = StoreChanges.of(changes, new byte[0]);
+        return feed.cursor(feed.start(0), WINDOW);
     }
 
     private static void fill(Stave store, int batches) {

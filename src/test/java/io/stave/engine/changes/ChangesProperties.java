@@ -308,8 +308,8 @@ class ChangesProperties {
                 try (Changes.Cursor checked = token == null ? all.after(0) : all.resume(token)) {
                     crashed = false;
                     ResumeToken start = ResumeToken.decode(checked.token());
-                    return new ChangeCursor(
-                            StoreInternals.changes(store), new byte[0], true, start, 1 + random.nextInt(5));
+                    StoreChanges feed = StoreChanges.of(StoreInternals.changes(store), new byte[0]);
+                    return feed.cursor(start, 1 + random.nextInt(5));
                 }
             }
         }
@@ -392,8 +392,8 @@ class ChangesProperties {
             private Changes.Cursor cursorWithTinyWindow(long after) {
                 try (Changes.Cursor unused = store.changes(new byte[0]).after(after)) {
                     StoreChanges.Store changes = StoreInternals.changes(store);
-                    return new ChangeCursor(
-                            changes, new byte[0], true, StoreChanges.start(changes, after), 1 + random.nextInt(5));
+                    StoreChanges feed = StoreChanges.of(changes, new byte[0]);
+                    return feed.cursor(feed.start(after), 1 + random.nextInt(5));
                 }
             }
 

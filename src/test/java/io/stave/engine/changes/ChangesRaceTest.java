@@ -27,8 +27,8 @@ class ChangesRaceTest {
     private Changes.Cursor follow(Stave store, long version) {
         StoreChanges.Store changes =
                 StoreInternals.changes(store, () -> meanwhile.getAndSet(NOTHING).run());
-        return new ChangeCursor(
-                changes, new byte[0], true, StoreChanges.start(changes, version), ChangeSearch.MAX_WINDOW);
+        StoreChanges feed = StoreChanges.of(changes, new byte[0]);
+        return feed.cursor(feed.start(version), ChangeSearch.MAX_WINDOW);
     }
 
     private static Stave open() {
