@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * deleted.
  *
  * <p>This is an on-heap open-addressing hash table of about 50 bytes per key. One thread fills it before it is
- * published to readers.
+ * published to readers. A compact keydir would cost tens of kilobytes for each refresh, however small.
  */
 final class RefreshOverlay implements Overlay {
 
@@ -25,19 +25,15 @@ final class RefreshOverlay implements Overlay {
         void change(long high, int low, @Nullable Location at);
     }
 
-    private static final byte EMPTY = 0;
-    private static final byte PUT = 1;
-    private static final byte DELETE = 2;
-
+    // A slot has three words: high, low << 32 | segment, and the packed location.
+    private static final int SLOT = 3;
     private static final int INITIAL_SLOTS = 64;
 
-    private byte[] kinds = new byte[INITIAL_SLOTS];
-    private long[] highs = new long[INITIAL_SLOTS];
-    private int[] lows = new int[INITIAL_SLOTS];
-    private int[] segments = new int[INITIAL_SLOTS];
-    private int[] offsets = new int[INITIAL_SLOTS];
-    private int[] lengths = new int[INITIAL_SLOTS];
-    private byte[] flags = new byte[INITIAL_SLOTS];
+    // Location words that no record has: it starts after the segment header, and ends below 2 GiB.
+    private static final long EMPTY = 0;
+    private static final long DELETED = -1;
+
+    private long[] table = new long[SLOT * INITIAL_SLOTS];
     private int count;
 
     /** The number of changed keys. */
@@ -46,43 +42,30 @@ final class RefreshOverlay implements Overlay {
     }
 
     /** Records a key's new location. */
-    void put(long high, int low, int segment, int offset, int length, int newFlags) {
-        int at = claim(high, low);
-        kinds[at] = PUT;
-        segments[at] = segment;
-        offsets[at] = offset;
-        lengths[at] = length;
-        flags[at] = (byte) newFlags;
+    void put(long high, int low, int segment, int offset, int length, int flags) {
+        set(high, low, segment, Location.pack(offset, length, flags));
     }
 
     /** Records that a key was deleted. */
     void delete(long high, int low) {
-        int at = claim(high, low); // a separate statement, because it may replace the arrays
-        kinds[at] = DELETE;
+        set(high, low, 0, DELETED);
     }
 
     @Override
     public Result find(long high, int low, Location out) {
         int at = slot(high, low);
-        return switch (kinds[at]) {
-            case EMPTY -> Result.UNKNOWN;
-            case DELETE -> Result.ABSENT;
-            default -> {
-                fill(at, out);
-                yield Result.PRESENT;
-            }
-        };
+        if (table[at + 2] == EMPTY) {
+            return Result.UNKNOWN;
+        }
+        return locate(at, out) ? Result.PRESENT : Result.ABSENT;
     }
 
     /** Visits all changes in no particular order. */
     void forEach(Visitor visitor) {
         Location location = new Location();
-        for (int at = 0; at < kinds.length; at++) {
-            if (kinds[at] == PUT) {
-                fill(at, location);
-                visitor.change(highs[at], lows[at], location);
-            } else if (kinds[at] == DELETE) {
-                visitor.change(highs[at], lows[at], null);
+        for (int at = 0; at < table.length; at += SLOT) {
+            if (table[at + 2] != EMPTY) {
+                visitor.change(table[at], low(table, at), locate(at, location) ? location : null);
             }
         }
     }
@@ -105,27 +88,28 @@ final class RefreshOverlay implements Overlay {
         });
     }
 
-    private void fill(int at, Location out) {
-        out.segment = segments[at];
-        out.offset = offsets[at];
-        out.length = lengths[at];
-        out.flags = flags[at];
+    /** Reads the location of a used slot, or returns false for a delete. */
+    private boolean locate(int at, Location out) {
+        if (table[at + 2] == DELETED) {
+            return false;
+        }
+        out.set((int) table[at + 1], table[at + 2]);
+        return true;
     }
 
-    /** Returns the slot of a key, allocating one if needed. */
-    private int claim(long high, int low) {
-        int at = slot(high, low);
-        if (kinds[at] != EMPTY) {
-            return at;
-        }
-        if (2 * (count + 1) > kinds.length) {
+    private static int low(long[] slots, int at) {
+        return (int) (slots[at + 1] >>> 32);
+    }
+
+    private void set(long high, int low, int segment, long location) {
+        if (2 * SLOT * count == table.length) {
             grow();
-            at = slot(high, low);
         }
-        highs[at] = high;
-        lows[at] = low;
-        count++;
-        return at;
+        int at = slot(high, low);
+        count += table[at + 2] == EMPTY ? 1 : 0;
+        table[at] = high;
+        table[at + 1] = (long) low << 32 | Integer.toUnsignedLong(segment);
+        table[at + 2] = location;
     }
 
     /**
@@ -133,40 +117,20 @@ final class RefreshOverlay implements Overlay {
      * half full and fingerprints are uniform.
      */
     private int slot(long high, int low) {
-        int mask = kinds.length - 1;
-        int at = (int) high & mask;
-        while (kinds[at] != EMPTY && (highs[at] != high || lows[at] != low)) {
-            at = (at + 1) & mask;
+        int at = SLOT * ((int) high & (table.length / SLOT - 1));
+        while (table[at + 2] != EMPTY && (table[at] != high || low(table, at) != low)) {
+            at = (at + SLOT) % table.length;
         }
         return at;
     }
 
     private void grow() {
-        RefreshOverlay larger = new RefreshOverlay();
-        larger.allocate(2 * kinds.length);
-        forEach((high, low, at) -> {
-            if (at == null) {
-                larger.delete(high, low);
-            } else {
-                larger.put(high, low, at.segment, at.offset, at.length, at.flags);
+        long[] old = table;
+        table = new long[2 * old.length];
+        for (int at = 0; at < old.length; at += SLOT) {
+            if (old[at + 2] != EMPTY) {
+                System.arraycopy(old, at, table, slot(old[at], low(old, at)), SLOT);
             }
-        });
-        kinds = larger.kinds;
-        highs = larger.highs;
-        lows = larger.lows;
-        segments = larger.segments;
-        offsets = larger.offsets;
-        lengths = larger.lengths;
-        flags = larger.flags;
-    }
-
-    private void allocate(int slots) {
-        kinds = new byte[slots];
-        highs = new long[slots];
-        lows = new int[slots];
-        segments = new int[slots];
-        offsets = new int[slots];
-        lengths = new int[slots];
-        flags = new byte[slots];
+        }
     }
 }

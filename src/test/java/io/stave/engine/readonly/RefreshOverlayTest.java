@@ -51,7 +51,7 @@ class RefreshOverlayTest {
     void overlayBehavesLikeAMapWhileGrowing() {
         Random random = new Random(7);
         Map<Key, String> expected = new HashMap<>();
-        for (int i = 0; i < 20_000; i++) {
+        for (int i = 1; i <= 20_000; i++) {
             Key key = new Key(random.nextInt(4_000) * 0x9E3779B97F4A7C15L, random.nextInt(2));
             if (random.nextInt(4) == 0) {
                 overlay.delete(key.high, key.low);
