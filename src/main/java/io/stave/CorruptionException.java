@@ -17,7 +17,7 @@ public final class CorruptionException extends StaveException {
     private static final long serialVersionUID = 1L;
 
     private static final String DEFAULT_ADVICE =
-            "Keep a copy of the store as it is and check the disk; then restore a backup.";
+            "Keep a copy of the store as it is and check the disk; then run 'stave verify' for the remedy.";
 
     private final String file;
     private final long offset;

@@ -6,12 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.engine.repair.Repair;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
@@ -61,6 +63,20 @@ class ReleasedStoresTest {
             assertHolds(expected, reader);
         }
         try (Stave store = Stave.open(directory)) {
+            assertHolds(expected, store);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"v1-clean", "v1-killed"})
+    void manifestOfAnEarlierReleaseCanBeRebuilt(String name) throws IOException {
+        unpack(name);
+        Files.delete(directory.resolve("MANIFEST"));
+        assertEquals(List.of(), Repair.run(directory, plan -> {}).damages());
+        Map<String, byte[]> expected = released();
+        try (Stave store =
+                Stave.open(directory, Options.defaults().uploadLifetime(ChronoUnit.MILLENNIA.getDuration()))) {
+            finishUpload(store, expected);
             assertHolds(expected, store);
         }
     }

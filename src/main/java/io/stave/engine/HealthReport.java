@@ -82,7 +82,7 @@ final class HealthReport {
         if (!names.isEmpty()) {
             problems.add(
                     "Records in " + names + " of " + store
-                            + " are damaged; other keys can be read. Check the disk, and put those keys again or restore a backup.");
+                            + " are damaged; other keys can be read. Check the disk. Then close the store, restore those files if a backup has them, and run 'stave repair'.");
         }
     }
 

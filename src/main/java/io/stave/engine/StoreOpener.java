@@ -13,6 +13,7 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.recovery.Recovery;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.segments.StoreLock;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -59,6 +60,7 @@ public final class StoreOpener {
         StoreComponents components = null;
         try {
             if (!context.options().createIfMissing() && !directory.exists(ManifestFile.NAME)) {
+                StoreFiles.checkNoDataFiles(directory);
                 throw new NoSuchFileException(
                         ManifestFile.NAME, null, "there is no store, and createIfMissing is false");
             }

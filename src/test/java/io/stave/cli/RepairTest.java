@@ -233,15 +233,4 @@ class RepairTest {
         }
         assertArrayEquals(bytes, Files.readAllBytes(segment));
     }
-
-    @Test
-    void repairRequiresTheManifest() throws IOException {
-        Path store = filled();
-        Files.delete(store.resolve("MANIFEST"));
-        for (CommandResult run :
-                List.of(CommandResult.of("repair", "--dry-run", store), CommandResult.of("repair", store))) {
-            assertEquals(3, run.code(), run.err());
-            assertTrue(run.err().contains("MANIFEST"), run.err());
-        }
-    }
 }

@@ -5,13 +5,16 @@ import io.stave.Stave;
 import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.BytesOptions;
 import io.stave.cli.common.ReportingCommand;
+import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
+import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.repair.Damage;
+import io.stave.engine.repair.HintRebuild;
 import io.stave.engine.repair.Repair;
 import io.stave.engine.repair.RepairPlan;
 import java.io.IOException;
@@ -32,14 +35,16 @@ import picocli.CommandLine.Option;
                     + " the hint names them. A key whose newest record is lost no longer exists afterwards. If no"
                     + " hint names the lost records, an older or deleted value may reappear.",
             "",
-            "A torn write left at the end of the log by a crash is not damage: opening the store truncates it. A damaged MANIFEST cannot be repaired: restore it from a backup. Takes the lock"
-                    + " of the store, and exits with 4 if another process has it open for writing. --dry-run takes no lock.",
+            "A missing, damaged or stale MANIFEST is rebuilt from the segments, and so are hints.",
+            "",
+            "A torn write left at the end of the log by a crash is not damage: opening the store truncates it. Takes the lock"
+                    + " of the store, and exits with 4 if another process has it open for writing. --dry-run takes no lock, and exits with 3 if there is something to repair.",
             ""
         },
         footer = {"", "Examples:", "  stave repair --dry-run my-store", "  stave repair my-store"})
 public final class RepairCommand extends ReportingCommand<RepairCommand.Findings> {
 
-    private static final int MAX_KEYS_SHOWN = 50;
+    static final int MAX_KEYS_SHOWN = 50;
 
     @Mixin
     private final BytesOptions bytes = new BytesOptions();
@@ -54,12 +59,30 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
      * @param done whether the repair was performed
      * @param segments the damaged segments
      * @param keys the number of keys after the repair; null if none was performed
+     * @param manifest null unless the MANIFEST is rebuilt
+     * @param hints the damaged hints of intact segments
      */
     public record Findings(
             String store,
             boolean done,
             List<Segment> segments,
-            @Nullable Long keys) {
+            @Nullable Long keys,
+            @Nullable RebuiltManifest manifest,
+            List<String> hints)
+            implements HasExitCode {
+
+        @Override
+        public int exitCode() {
+            return done || isEmpty() ? ExitCode.OK : ExitCode.CORRUPTION;
+        }
+
+        boolean isEmpty() {
+            return !usesQuarantine() && hints.isEmpty();
+        }
+
+        boolean usesQuarantine() {
+            return !segments.isEmpty() || manifest != null;
+        }
 
         /**
          * A damaged segment.
@@ -98,14 +121,22 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
         if (plan.isEmpty()) {
             return findings(plan, null);
         }
-        // Open the store to prove that it can be opened, and to write its hints.
+        // Opening the store proves that it can be opened, and seals the log, which then needs hints too.
+        long keys;
         try (Stave store = openForMaintenance(Options.defaults(), progress)) {
-            return findings(plan, store.stats().keys());
+            keys = store.stats().keys();
         }
+        try (HintRebuild hints = HintRebuild.open(store())) {
+            hints.writeMissing();
+        }
+        return findings(plan, keys);
     }
 
     /** Prints the plan to standard error before it is executed. */
     private void announce(RepairPlan plan, ProgressReporter progress) {
+        if (plan.rebuild() != null) {
+            progress.step("rebuilding the MANIFEST");
+        }
         for (Damage damage : plan.damages()) {
             progress.step(Text.safe("repairing " + damage.file() + ", " + damage.reason()));
         }
@@ -116,7 +147,11 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
                 store().toString(),
                 keys != null,
                 plan.damages().stream().map(this::segment).toList(),
-                keys);
+                keys,
+                RebuiltManifest.of(plan, bytes.form()),
+                plan.hints().stream()
+                        .map(segment -> HintFile.name(segment.id()))
+                        .toList());
     }
 
     private Findings.Segment segment(Damage damage) {
@@ -139,9 +174,16 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
     @Override
     protected void show(Findings found, ReportPrinter printer) {
         Style style = printer.style();
-        if (found.segments().isEmpty()) {
-            printer.line(style.good(style.tick()) + " nothing to repair: all durable data is intact");
+        if (found.isEmpty()) {
+            printer.line(style.good(style.tick()) + " nothing to repair: the MANIFEST and all segments are intact");
             return;
+        }
+        if (found.manifest() != null) {
+            found.manifest().show(printer);
+        }
+        if (!found.hints().isEmpty()) {
+            printer.heading("damaged hints");
+            found.hints().forEach(hint -> printer.line("rebuild", hint));
         }
         for (Findings.Segment segment : found.segments()) {
             printer.heading(segment.file());
@@ -159,12 +201,14 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
             keys(segment, printer);
         }
         printer.heading(found.done() ? "repaired" : "a repair would do this; nothing was changed");
-        printer.line(
-                found.done()
-                        ? style.good(style.tick()) + " the store is writable again, with "
-                                + Units.counted(found.keys() == null ? 0 : found.keys(), "key")
-                                + "; the damaged files are in " + Text.safe(found.store()) + "/" + Repair.QUARANTINE
-                        : "the damaged files would be copied to " + Text.safe(found.store()) + "/" + Repair.QUARANTINE);
+        String quarantine = Text.safe(found.store()) + "/" + Repair.QUARANTINE;
+        if (found.keys() != null) {
+            printer.line(style.good(style.tick()) + " the store is writable again, with "
+                    + Units.counted(found.keys(), "key")
+                    + (found.usesQuarantine() ? "; the damaged files are in " + quarantine : ""));
+        } else if (found.usesQuarantine()) {
+            printer.line("the damaged files would be copied to " + quarantine);
+        }
     }
 
     private static String bytes(Damage.Range range) {
@@ -192,7 +236,7 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
             printer.line("", "and " + Units.count(keys.size() - MAX_KEYS_SHOWN) + " more: --json lists them all");
         }
         if (keys.isEmpty() && !segment.lost().isEmpty()) {
-            printer.line("keys", "none: the lost records had been overwritten or deleted in the same segment");
+            printer.line("keys", "none: the lost records had been overwritten, deleted or copied");
         }
     }
 }

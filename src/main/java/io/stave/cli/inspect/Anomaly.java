@@ -9,6 +9,7 @@ import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
@@ -167,6 +168,9 @@ public record Anomaly(
 
     /** Damage in a segment. */
     static Anomaly of(CorruptionException damage, boolean hintGood) {
+        if (damage.file().equals(ManifestFile.NAME)) {
+            return unlisted(damage);
+        }
         String recovery = hintGood
                 ? "the store opens normally from the hint; reading a damaged key fails, and merges skip the segment"
                 : "opening the store for writing fails and changes nothing";
@@ -209,6 +213,14 @@ public record Anomaly(
                 damage.actual(),
                 recovery,
                 advice);
+    }
+
+    /** Files that are newer than the MANIFEST, or belong to another store. */
+    static Anomaly unlisted(CorruptionException mismatch) {
+        String advice = mismatch.file().equals(ManifestFile.NAME)
+                ? "run 'stave repair STORE', which rebuilds the MANIFEST from the segments"
+                : "move the file out of the directory; if it is the MANIFEST that came from elsewhere, delete that and run 'stave repair STORE'";
+        return lost(mismatch, "opening the store for writing fails and changes nothing", advice);
     }
 
     /** A segment that is listed in the MANIFEST but missing. */

@@ -58,7 +58,7 @@ public final class StoreView implements AutoCloseable {
                     0,
                     "a manifest, since the directory contains segments",
                     "no file",
-                    "Restore MANIFEST from a copy.");
+                    ManifestFile.ADVICE);
         } catch (IOException | RuntimeException e) {
             directory.close();
             throw e;

@@ -6,6 +6,7 @@ import io.stave.cli.common.ReportingCommand;
 import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Terminal;
+import io.stave.engine.recovery.OrphanFiles;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +19,7 @@ import picocli.CommandLine.Command;
         header = "Verify a whole store: every checksum, every hint, the index.",
         description = {
             "",
-            "Reads the MANIFEST, every record of every segment, every hint and every chunk of every large"
+            "Checks that no file is newer than the MANIFEST, and reads every record of every segment, every hint and every chunk of every large"
                     + " value. Then checks that the keydir (the in-memory index) that recovery would load agrees with"
                     + " the records. Takes no lock: other processes may write and merge meanwhile. Exits with 3 if"
                     + " anything is damaged.",
@@ -37,6 +38,11 @@ public final class VerifyCommand extends ReportingCommand<VerifyResult> {
             progress.begin("verifying segments and hints");
             VerifyResult files = new StoreCheck(view, true, true, progress).run(null);
             List<Anomaly> anomalies = new ArrayList<>(files.anomalies());
+            try {
+                OrphanFiles.check(view.directory(), view.manifest());
+            } catch (CorruptionException e) {
+                anomalies.add(0, Anomaly.unlisted(e));
+            }
             VerifyResult.KeydirResult keydir;
             BlobFindings blobs;
             BlobsInspector look = new BlobsInspector(view.directory());

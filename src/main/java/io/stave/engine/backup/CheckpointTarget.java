@@ -138,15 +138,19 @@ final class CheckpointTarget implements Closeable {
         List<ListedSegment> segments = content.segments();
         segments.forEach(this::checkSameSegment);
         deleteAllBut(previous == null ? List.of() : previous.segments());
-        if (!directory.exists(StoreFiles.CHECKPOINT)) {
-            directory.create(StoreFiles.CHECKPOINT).close();
-            directory.forceNames();
-        }
+        mark(StoreFiles.CHECKPOINT);
         try {
+            mark(StoreFiles.CHECKPOINT_UPDATE);
+            directory.forceNames();
+            // The filters of the old hints are wrong if a repair has given the source a new secret.
+            boolean sameSecret = previous == null || previous.secret().equals(source.secret());
             int kept = 0;
             for (ListedSegment segment : segments) {
                 if (isKept(segment) && copier.mayKeep(SegmentNames.segment(segment.id()))) {
                     kept++;
+                    if (!sameSecret) {
+                        copier.replaceHint(segment);
+                    }
                 } else {
                     copier.transfer(segment);
                 }
@@ -169,6 +173,12 @@ final class CheckpointTarget implements Closeable {
         } catch (IOException | RuntimeException e) {
             discard(e);
             throw e;
+        }
+    }
+
+    private void mark(String marker) throws IOException {
+        if (!directory.exists(marker)) {
+            directory.create(marker).close();
         }
     }
 
@@ -238,6 +248,7 @@ final class CheckpointTarget implements Closeable {
     private void deleteAllBut(List<ListedSegment> segments) throws IOException {
         Set<String> listed = new HashSet<>();
         listed.add(StoreFiles.CHECKPOINT);
+        listed.add(StoreFiles.CHECKPOINT_UPDATE);
         for (ListedSegment segment : segments) {
             listed.add(SegmentNames.segment(segment.id()));
             listed.add(HintFile.name(segment.id()));
@@ -248,6 +259,9 @@ final class CheckpointTarget implements Closeable {
             }
         }
         directory.forceNames();
+        if (directory.delete(StoreFiles.CHECKPOINT_UPDATE)) {
+            directory.forceNames();
+        }
     }
 
     /** Deletes the blobs that only a previous or unfinished checkpoint needed. */

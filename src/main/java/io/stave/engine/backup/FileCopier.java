@@ -70,6 +70,12 @@ final class FileCopier {
         transferHint(segment);
     }
 
+    /** Replaces the hint of a segment that the target already has. */
+    void replaceHint(ListedSegment segment) throws IOException {
+        boolean unused = target.delete(HintFile.name(segment.id()));
+        transferHint(segment);
+    }
+
     /** Skips a missing or invalid hint. */
     private void transferHint(ListedSegment segment) throws IOException {
         String name = HintFile.name(segment.id());

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.zip.CRC32C;
 
 /**
@@ -112,7 +113,7 @@ public final class FileHeader {
                     STORE_ID_OFFSET,
                     "store id " + storeId,
                     foundStore + ", a file of another store",
-                    "Put the original file back, or restore a backup.");
+                    "Move that file out of the directory, and put the original back if it replaced one. If it is the MANIFEST that came from elsewhere, delete that and run 'stave repair'.");
         }
         if (id(header) != id) {
             throw new CorruptionException(
@@ -120,7 +121,8 @@ public final class FileHeader {
                     ID_OFFSET,
                     "file id " + id,
                     id(header) + ", a file that was renamed",
-                    "Rename the file back, or restore a backup.");
+                    "Rename the file back: its name starts with "
+                            + HexFormat.of().toHexDigits(id(header)) + ".");
         }
     }
 

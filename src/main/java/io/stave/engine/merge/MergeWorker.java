@@ -203,8 +203,8 @@ final class MergeWorker {
                         offset,
                         expected,
                         actual,
-                        "The segment is left unmerged; its other keys remain readable. Check the disk, then rewrite"
-                                + " the affected keys or restore a backup."));
+                        "The segment is left unmerged; its other keys remain readable. Check the disk. Then close"
+                                + " the store, restore the file if a backup has it, and run 'stave repair'."));
         return new UnmergeableSegmentException(input, true);
     }
 
@@ -308,7 +308,7 @@ final class MergeWorker {
             current = null;
         }
         if (current == null) {
-            long id = context.store().manifestEditor().newFileId();
+            long id = context.store().manifestEditor().newOutputId();
             created.add(id);
             HintBuffer hint = context.store().hints().newBuffer();
             hintBuffers.add(hint);

@@ -218,17 +218,10 @@ public final class SecondaryStore {
         return ManifestFile.read(directory);
     }
 
-    /**
-     * Rejects the same unexpected files as recovery, unless the MANIFEST has changed: the writer may have just raised
-     * the ceiling and created a segment.
-     */
+    /** Rejects the same files as recovery. A checkpoint is complete as it is, whatever else its directory holds. */
     private static void checkOrphans(StoreDirectory directory, Manifest manifest) throws IOException {
-        try {
-            List<String> unused = new OrphanFiles(directory, manifest).find();
-        } catch (CorruptionException e) {
-            if (ManifestFile.isCurrent(directory, manifest)) {
-                throw e;
-            }
+        if (!directory.exists(StoreFiles.CHECKPOINT)) {
+            OrphanFiles.check(directory, manifest);
         }
     }
 

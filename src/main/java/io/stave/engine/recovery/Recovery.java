@@ -22,6 +22,7 @@ import io.stave.engine.io.StoreId;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
+import io.stave.engine.segments.MergedFile;
 import io.stave.engine.segments.ObsoleteFiles;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.StoreFiles;
@@ -167,15 +168,36 @@ public final class Recovery {
                 cut(directory, SegmentNames.segment(segment.id()), segment.length());
             }
         }
+        long sequenceCeiling = plan.behindCut().isEmpty()
+                ? manifest.sequenceCeiling() + ManifestEditor.SEQUENCE_BLOCK
+                : ManifestEditor.ceilingAfterDroppingLog(manifest);
         Manifest next = manifest.withSegments(plan.segments())
-                .withSequenceCeiling(manifest.sequenceCeiling() + ManifestEditor.SEQUENCE_BLOCK)
+                .withSequenceCeiling(sequenceCeiling)
                 .withSegmentIdCeiling(manifest.segmentIdCeiling() + ManifestEditor.SEGMENT_ID_BLOCK);
         install(next);
+        boolean deletesRecords = !plan.behindCut().isEmpty()
+                || plan.orphans().stream()
+                        .anyMatch(name -> SegmentNames.parse(name).isPresent());
+        Manifest merged = MergedFile.read(directory);
+        if (deletesRecords || (merged != null && !MergedFile.precedes(merged, manifest))) {
+            MergedFile.write(directory, next, manifest.segmentIdCeiling());
+        }
         for (ListedSegment segment : plan.dropped()) {
             boolean unused = delete(SegmentNames.segment(segment.id())) && delete(HintFile.name(segment.id()));
         }
-        plan.orphans().stream().filter(this::delete).forEach(orphansDeleted::add);
+        deleteOrphans(plan.orphans());
         return next;
+    }
+
+    /** The marker of an interrupted checkpoint goes last, because it is what explains the other files. */
+    private void deleteOrphans(List<String> orphans) throws IOException {
+        List<String> files = new ArrayList<>(orphans);
+        boolean marked = files.remove(StoreFiles.CHECKPOINT_UPDATE);
+        files.stream().filter(this::delete).forEach(orphansDeleted::add);
+        if (marked && orphansDeleted.size() == files.size()) {
+            directory.forceNames();
+            boolean unused = delete(StoreFiles.CHECKPOINT_UPDATE);
+        }
     }
 
     /**

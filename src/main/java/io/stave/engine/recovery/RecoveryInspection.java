@@ -46,6 +46,8 @@ final class RecoveryInspection {
             (segment.isSealed() ? sealed : active).add(segment);
         }
         progress.begin(Phase.INSPECT, 0);
+        // First, because a stale MANIFEST explains whatever else is wrong.
+        List<String> orphans = new OrphanFiles(directory, manifest).find();
         UnsealedLog log = new UnsealedLog(directory, manifest.storeId(), load::visitor, progress);
         long bytesOfLog = log.bytes(active);
 
@@ -64,7 +66,7 @@ final class RecoveryInspection {
                 log.dropped(),
                 log.behindCut(),
                 log.cuts(),
-                new OrphanFiles(directory, manifest).find(),
+                orphans,
                 log.scanned(),
                 log.bytesScanned());
     }
@@ -81,7 +83,7 @@ final class RecoveryInspection {
                     "a manifest that reserved version " + kept.maxSequence() + ", which "
                             + SegmentNames.segment(kept.id()) + " holds",
                     "one that reserved versions up to " + manifest.sequenceCeiling() + ": an older one was put back",
-                    "Put the newest MANIFEST back, or restore all files of one backup.");
+                    ManifestFile.ADVICE);
         }
     }
 }

@@ -4,6 +4,7 @@ import io.stave.CorruptionException;
 import io.stave.RecoveryReport;
 import io.stave.engine.common.ProgressMeter;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.RecordSearch;
 import io.stave.engine.format.segment.RecordVisitor;
 import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentHeader;
@@ -15,7 +16,6 @@ import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,8 +33,7 @@ import java.util.function.LongFunction;
 public final class UnsealedLog {
 
     public static final String ADVICE =
-            "These bytes were once on stable storage, so a crash cannot explain this. Keep a copy of the store, check the disk, and restore a"
-                    + " backup.";
+            "These bytes were once on stable storage, so a crash cannot explain this. Keep a copy of the store, check the disk, and run 'stave verify' for the remedy.";
 
     private final StoreDirectory directory;
     private final StoreId storeId;
@@ -126,7 +125,7 @@ public final class UnsealedLog {
     private void dropAfterCut(ListedSegment later) throws IOException {
         dropped.add(later);
         try (ReadableFile file = open(later.id())) {
-            if (dataEnd(file, SegmentHeader.LENGTH, file.length()) > SegmentHeader.LENGTH) {
+            if (RecordSearch.dataEnd(file, SegmentHeader.LENGTH) > SegmentHeader.LENGTH) {
                 behindCut.add(file.name());
             }
         }
@@ -159,7 +158,7 @@ public final class UnsealedLog {
                 cuts.add(new RecoveryReport.Cut(
                         file.name(),
                         result.end(),
-                        dataEnd(file, result.end(), fileLength) - result.end(),
+                        RecordSearch.dataEnd(file, result.end()) - result.end(),
                         result.reason()));
             }
             if (result.records() > 0) {
@@ -205,21 +204,5 @@ public final class UnsealedLog {
         if (synced) {
             throw new CorruptionException(file.name(), result.stoppedAt(), result.expected(), result.actual(), ADVICE);
         }
-    }
-
-    /** Returns the offset just past the last nonzero byte. */
-    private static long dataEnd(ReadableFile file, long from, long fileLength) throws IOException {
-        ByteBuffer chunk = ByteBuffer.allocate(64 * 1024);
-        long last = from;
-        for (long at = from; at < fileLength; at += chunk.capacity()) {
-            int n = file.read(chunk.clear(), at);
-            for (int i = n - 1; i >= 0; i--) {
-                if (chunk.get(i) != 0) {
-                    last = at + i + 1;
-                    break;
-                }
-            }
-        }
-        return last;
     }
 }

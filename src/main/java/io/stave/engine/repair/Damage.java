@@ -2,6 +2,7 @@ package io.stave.engine.repair;
 
 import io.stave.engine.format.manifest.ListedSegment;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param cut the torn tail of an unsealed segment, which was never known to be durable and which an open would also
  *     truncate; null if there is none
  * @param records the hint file's entries within the lost ranges; null if there is no valid hint file
+ * @param duplicates the sequences of valid records that are dropped because another segment has them, or null
  */
 public record Damage(
         ListedSegment segment,
@@ -26,7 +28,8 @@ public record Damage(
         long kept,
         List<Range> lost,
         @Nullable Range cut,
-        @Nullable List<LostRecord> records) {
+        @Nullable List<LostRecord> records,
+        @Nullable SequenceSet duplicates) {
 
     /** The reason given for an intact unsealed segment when another one is damaged. */
     static final String COLLATERAL = "it is intact, but is rewritten along with a damaged segment";
@@ -34,6 +37,20 @@ public record Damage(
     /** Whether the segment is included only because another one is damaged. */
     boolean isCollateral() {
         return reason.equals(COLLATERAL);
+    }
+
+    boolean isDuplicate(long sequence) {
+        return duplicates != null && duplicates.contains(sequence);
+    }
+
+    Damage without(SequenceSet copies) {
+        return new Damage(segment, file, reason, end, kept - copies.size(), lost, cut, records, copies);
+    }
+
+    Damage withRecords(Predicate<LostRecord> stillLost) {
+        List<LostRecord> left =
+                records == null ? null : records.stream().filter(stillLost).toList();
+        return new Damage(segment, file, reason, end, kept, lost, cut, left, duplicates);
     }
 
     /** The corrupt byte range [{@code from}, {@code to}). */

@@ -1,10 +1,13 @@
 package io.stave.engine.repair;
 
 import io.stave.CorruptionException;
+import io.stave.engine.common.StoreLog;
+import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.KeyHash;
@@ -66,6 +69,28 @@ public final class HintRebuild implements Closeable {
                     RepairInspection.ADVICE,
                     e);
         }
+        build(directory, manifest, segment);
+    }
+
+    /** Writes the hints that sealed segments lack, as far as the disk has room. */
+    public void writeMissing() throws IOException {
+        writeMissing(directory);
+    }
+
+    static void writeMissing(StoreDirectory directory) throws IOException {
+        Manifest manifest = ManifestFile.read(directory);
+        try {
+            for (ListedSegment segment : manifest.segments()) {
+                if (segment.isSealed() && !directory.exists(HintFile.name(segment.id()))) {
+                    build(directory, manifest, segment);
+                }
+            }
+        } catch (NoSpaceException e) {
+            new StoreLog(directory.path()).debug("no space for hints; opens will scan the segments", e);
+        }
+    }
+
+    private static void build(StoreDirectory directory, Manifest manifest, ListedSegment segment) throws IOException {
         KeyHash hash = new KeyHash(manifest.secret().first(), manifest.secret().second());
         new HintBuilder(directory, hash).build(segment);
         directory.forceNames();

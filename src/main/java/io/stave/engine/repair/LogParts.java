@@ -2,7 +2,6 @@ package io.stave.engine.repair;
 
 import io.stave.CorruptionException;
 import io.stave.engine.format.manifest.ListedSegment;
-import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentLink;
@@ -29,7 +28,7 @@ final class LogParts {
     static final String MISSING_FILE = "there is no such file";
 
     private final StoreDirectory directory;
-    private final Manifest manifest;
+    private final long sequenceCeiling;
     private final List<ListedSegment> unsealed;
     private final List<SegmentInfo> infos = new ArrayList<>();
     private final List<LogPart> parts = new ArrayList<>();
@@ -39,9 +38,9 @@ final class LogParts {
     private boolean torn;
     private long lastSequence;
 
-    private LogParts(StoreDirectory directory, Manifest manifest, List<ListedSegment> unsealed) {
+    private LogParts(StoreDirectory directory, long sequenceCeiling, List<ListedSegment> unsealed) {
         this.directory = directory;
-        this.manifest = manifest;
+        this.sequenceCeiling = sequenceCeiling;
         this.unsealed = unsealed;
     }
 
@@ -60,9 +59,9 @@ final class LogParts {
             @Nullable String reason) {}
 
     /** Returns the log extent of each unsealed segment. The segments must be in id order. */
-    static List<LogPart> of(StoreDirectory directory, Manifest manifest, List<ListedSegment> unsealed)
+    static List<LogPart> of(StoreDirectory directory, long sequenceCeiling, List<ListedSegment> unsealed)
             throws IOException {
-        LogParts log = new LogParts(directory, manifest, unsealed);
+        LogParts log = new LogParts(directory, sequenceCeiling, unsealed);
         for (ListedSegment segment : unsealed) {
             log.infos.add(log.inspect(segment));
         }
@@ -87,7 +86,7 @@ final class LogParts {
             try {
                 header = SegmentHeader.read(file, segment.storeId(), segment.id());
             } catch (CorruptionException e) {
-                reason = "at offset " + e.offset() + ": expected " + e.expected() + ", found " + e.actual();
+                reason = RepairInspection.describe(e);
             }
             long synced = SyncMarkerSearch.furthest(
                     file, segment.storeId(), segment.id(), SegmentHeader.LENGTH, file.length());
@@ -171,12 +170,12 @@ final class LogParts {
 
     private long maxSequenceBefore(long end, ListedSegment segment) throws IOException {
         long[] greatest = {0};
-        new Salvage(directory, manifest, segment, end)
+        new Salvage(directory, sequenceCeiling, segment, end)
                 .walk(record -> greatest[0] = Math.max(greatest[0], record.sequence()));
         return greatest[0];
     }
 
-    private static String damage(ScanResult result) {
+    static String damage(ScanResult result) {
         return "at offset " + result.stoppedAt() + ": expected " + result.expected() + ", found " + result.actual();
     }
 }

@@ -5,14 +5,11 @@ import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
-import io.stave.engine.format.segment.RecordVisitor;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
@@ -26,10 +23,12 @@ final class OrphanedBlobs {
     private final StoreDirectory directory;
     private final RepairPlan plan;
     private final Set<Long> referred = new HashSet<>();
+    private final SequenceSet undecided = new SequenceSet();
 
     private OrphanedBlobs(StoreDirectory directory, RepairPlan plan) {
         this.directory = directory;
         this.plan = plan;
+        plan.undecided().forEach(key -> undecided.add(key.version()));
     }
 
     /** Returns their file names, excluding blobs of resumable uploads. */
@@ -54,22 +53,25 @@ final class OrphanedBlobs {
     }
 
     private void readAll() throws IOException {
-        Map<Long, Damage> damages = new HashMap<>();
-        plan.damages().forEach(damage -> damages.put(damage.segment().id(), damage));
-        for (ListedSegment segment : plan.manifest().segments()) {
-            Damage damage = damages.get(segment.id());
-            RecordVisitor refer = record -> refer(record, SegmentNames.segment(segment.id()));
-            if (damage == null) {
-                long end = segment.isSealed() ? segment.length() : Salvage.WHOLE_FILE;
-                new Salvage(directory, plan.manifest(), segment, end).walk(refer);
-            } else if (damage.kept() > 0) {
-                new Salvage(directory, plan.manifest(), segment, damage.end()).walk(refer);
+        Set<ListedSegment> intact = new HashSet<>(plan.manifest().segments());
+        for (Damage damage : plan.damages()) {
+            intact.remove(damage.segment());
+            if (damage.kept() > 0) {
+                read(damage.segment(), damage.end());
             }
+        }
+        for (ListedSegment segment : intact) {
+            read(segment, segment.isSealed() ? segment.length() : Salvage.WHOLE_FILE);
         }
     }
 
+    private void read(ListedSegment segment, long end) throws IOException {
+        new Salvage(directory, plan.manifest().sequenceCeiling(), segment, end)
+                .walk(record -> refer(record, SegmentNames.segment(segment.id())));
+    }
+
     private void refer(RecordCursor record, String file) {
-        if (record.kind() == RecordFormat.BLOB) {
+        if (record.kind() == RecordFormat.BLOB && !undecided.contains(record.sequence())) {
             referred.add(
                     BlobReference.decode(record.value(), file, record.offset()).id());
         }

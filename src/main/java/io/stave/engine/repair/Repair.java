@@ -7,36 +7,39 @@ import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ReadOnlyDirectory;
-import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.io.WritableFile;
+import io.stave.engine.segments.ManifestEditor;
+import io.stave.engine.segments.MergedFile;
 import io.stave.engine.segments.SegmentWriter;
+import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.segments.StoreLock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Repairs a store by discarding its corrupt data. This is the only code that ever drops acknowledged writes, and it
- * runs only on request. The steps are:
+ * Repairs a store by discarding its corrupt data, and rebuilds a lost, damaged or stale MANIFEST. This is the only code
+ * that ever drops acknowledged writes, and it runs only on request. The steps are:
  *
  * <ol>
- *   <li>Copy each damaged segment, its hint file, and any unreferenced blobs to {@code quarantine/}, and sync them.
- *   <li>Write the valid records to new segments, and sync them.
+ *   <li>Keep every file that will be replaced, and any unreferenced blobs, in {@code quarantine/}.
+ *   <li>Write the valid records of damaged segments to new segments, and sync them.
+ *   <li>If the MANIFEST is rebuilt, durably delete all hints, whose filters depend on the old secret.
  *   <li>Install a MANIFEST that lists the new segments instead.
- *   <li>Delete the damaged files.
+ *   <li>Delete the replaced files, and write the missing hints.
  * </ol>
  *
- * <p>A crash before step 3 leaves the data unchanged, and a later one leaves the store repaired. Repair is idempotent
- * (I10).
+ * <p>After a crash before step 4 the repair can be repeated, and a later one leaves the store repaired (I10).
  *
  * <p>A lost record that a hint file lists is replaced by a tombstone with the same sequence, so that no older value of
  * its key resurfaces (I6). Without a hint file, an older value may.
@@ -46,26 +49,24 @@ public final class Repair {
     /** The subdirectory that receives damaged files. */
     public static final String QUARANTINE = "quarantine";
 
-    private static final int CHUNK = 1 << 20;
-
     /** The maximum number of inspections used to confirm damage. */
     private static final int MAX_INSPECTIONS = 10;
 
     private final StoreDirectory directory;
-    private final StoreDirectory quarantine;
     private final RepairPlan plan;
+    private long lastId;
 
-    private Repair(StoreDirectory directory, StoreDirectory quarantine, RepairPlan plan) {
+    private Repair(StoreDirectory directory, RepairPlan plan) {
         this.directory = directory;
-        this.quarantine = quarantine;
         this.plan = plan;
+        this.lastId = plan.manifest().segmentIdCeiling();
     }
 
     /**
      * Plans a repair without locking or writing anything. A concurrent writer may delete or extend files, so damage is
      * reported only if the next inspection confirms it. A single clean inspection is conclusive.
      *
-     * @throws io.stave.CorruptionException if the MANIFEST is corrupt
+     * @throws io.stave.CorruptionException if a segment was renamed or comes from another store
      */
     public static RepairPlan plan(Path store) throws IOException {
         try (StoreDirectory directory = ReadOnlyDirectory.open(store)) {
@@ -77,9 +78,12 @@ public final class Repair {
         Map<String, String> before = Map.of();
         for (int look = 1; ; look++) {
             RepairPlan seen = RepairInspection.plan(directory);
-            RepairPlan plan = seen.isEmpty() ? seen : seen.stillListedBy(ManifestFile.read(directory));
+            if (seen.isEmpty() || seen.rebuild() != null) {
+                return seen;
+            }
+            RepairPlan plan = seen.stillListedBy(ManifestFile.read(directory));
             boolean again = !plan.isEmpty() && plan.reasons().equals(before);
-            if (seen.isEmpty() || again || look == MAX_INSPECTIONS) {
+            if (again || look == MAX_INSPECTIONS) {
                 return plan;
             }
             before = plan.reasons();
@@ -91,7 +95,7 @@ public final class Repair {
      *
      * @param announce receives the plan before anything is changed
      * @throws io.stave.StoreLockedException if the store is open for writing
-     * @throws io.stave.CorruptionException if the MANIFEST is corrupt
+     * @throws io.stave.CorruptionException if a segment was renamed or comes from another store
      */
     @SuppressWarnings("try") // the resource is only held or closed early
     public static RepairPlan run(Path store, Consumer<RepairPlan> announce) throws IOException {
@@ -99,78 +103,111 @@ public final class Repair {
                 StoreLock lock = StoreLock.acquire(directory)) {
             RepairPlan plan = RepairInspection.plan(directory);
             announce.accept(plan);
-            if (!plan.isEmpty()) {
+            if (plan.changesSegments()) {
                 try (StoreDirectory quarantine = RealDirectory.create(store.resolve(QUARANTINE))) {
-                    new Repair(directory, quarantine, plan).run();
+                    replaceSegments(directory, quarantine, plan);
                 }
             }
+            replaceHints(directory, plan);
             return plan;
         }
     }
 
+    static void replaceSegments(StoreDirectory directory, StoreDirectory quarantine, RepairPlan plan)
+            throws IOException {
+        Repair repair = new Repair(directory, plan);
+        new Quarantine(directory, quarantine).keep(repair.filesToKeep());
+        repair.run();
+    }
+
+    static void replaceHints(StoreDirectory directory, RepairPlan plan) throws IOException {
+        for (ListedSegment segment : plan.hints()) {
+            boolean unused = directory.delete(HintFile.name(segment.id()));
+        }
+        HintRebuild.writeMissing(directory);
+    }
+
+    private Set<String> filesToKeep() throws IOException {
+        Set<String> names = new TreeSet<>(plan.replaced());
+        plan.damages()
+                .forEach(damage -> names.add(HintFile.name(damage.segment().id())));
+        plan.undecided().forEach(key -> names.add(key.file()));
+        names.addAll(OrphanedBlobs.find(directory, plan));
+        if (plan.rebuild() != null) {
+            names.add(ManifestFile.NAME);
+        }
+        return names;
+    }
+
     private void run() throws IOException {
-        for (Damage damage : plan.damages()) {
-            copy(damage.file());
-            copy(HintFile.name(damage.segment().id()));
-        }
-        for (String blob : OrphanedBlobs.find(directory, plan)) {
-            linkOrCopy(blob);
-        }
-        quarantine.forceNames();
         Manifest reserved = reserve();
         List<ListedSegment> segments = new ArrayList<>(reserved.segments());
-        long id = plan.manifest().segmentIdCeiling();
         for (Damage damage : plan.damages()) {
-            ListedSegment repaired = rewrite(damage, ++id);
+            ListedSegment repaired = rewrite(damage, ++lastId);
             segments.remove(damage.segment());
             if (repaired != null) {
                 segments.add(repaired);
             }
         }
+        if (!plan.undecided().isEmpty()) {
+            segments.add(deleteUndecidedKeys(++lastId));
+        }
         directory.forceNames();
-        ManifestFile.install(directory, reserved.withSegments(segments));
+        if (plan.rebuild() != null) {
+            prepareForNewManifest();
+        }
+        Manifest repaired = reserved.withSegments(segments);
+        ManifestFile.install(directory, repaired);
+        MergedFile.write(directory, repaired, repaired.segmentIdCeiling());
+        for (String name : plan.replaced()) {
+            boolean unused = directory.delete(name);
+        }
         for (Damage damage : plan.damages()) {
-            boolean unusedSegment = directory.delete(damage.file());
-            boolean unusedHint = directory.delete(HintFile.name(damage.segment().id()));
+            boolean unused = directory.delete(HintFile.name(damage.segment().id()));
         }
         directory.forceNames();
     }
 
     /**
-     * Reserves segment ids first, since a crash could otherwise leave a segment above the ceiling, which recovery
-     * rejects. Also clears the change feed's retention state, because the repair may lose changes.
+     * Raises the ceilings first, since a crash could otherwise leave segments that make the MANIFEST look stale (I16).
+     * Also clears the change feed's retention state, because the repair may lose changes.
      */
     private Manifest reserve() throws IOException {
         Manifest reserved = plan.manifest()
                 .withSegmentIdCeiling(
-                        plan.manifest().segmentIdCeiling() + plan.damages().size())
+                        lastId + plan.damages().size() + (plan.undecided().isEmpty() ? 0 : 1))
                 .withKept(null);
-        ManifestFile.install(directory, reserved);
+        if (!reserved.segments().stream().allMatch(ListedSegment::isSealed)) {
+            reserved = reserved.withSequenceCeiling(ManifestEditor.ceilingAfterDroppingLog(reserved));
+        }
+        if (plan.rebuild() == null) {
+            ManifestFile.install(directory, reserved);
+        }
         return reserved;
     }
 
-    /** Hard-links an immutable file into quarantine, or copies it. */
-    private void linkOrCopy(String name) throws IOException {
-        boolean unused = quarantine.delete(name);
-        if (!quarantine.link(directory, name)) {
-            copy(name);
+    /** A filter under another secret has false negatives, and a merge would drop tombstones that are needed (I6). */
+    private void prepareForNewManifest() throws IOException {
+        for (ListedSegment segment : plan.manifest().segments()) {
+            directory.force(SegmentNames.segment(segment.id())); // a killed writer may not have synced it
         }
+        for (String name : directory.list()) {
+            if (name.endsWith(HintFile.SUFFIX) && StoreFiles.isOurs(name)) {
+                boolean unused = directory.delete(name);
+            }
+        }
+        directory.forceNames();
     }
 
-    private void copy(String name) throws IOException {
-        try (ReadableFile from = directory.open(name)) {
-            boolean unused = quarantine.delete(name);
-            try (WritableFile to = quarantine.create(name)) {
-                ByteBuffer chunk = ByteBuffer.allocate(CHUNK);
-                for (long at = 0; from.read(chunk.clear(), at) > 0; ) {
-                    int bytes = chunk.flip().remaining();
-                    to.write(chunk, at);
-                    at += bytes;
-                }
-                to.force();
+    /** The tombstones take their sequences from the top of the skipped range. */
+    private ListedSegment deleteUndecidedKeys(long id) throws IOException {
+        long sequence = plan.manifest().sequenceCeiling();
+        try (SegmentWriter tombstones = SegmentWriter.create(
+                directory, plan.manifest().storeId(), id, Long.MAX_VALUE, null, WritableFile::write)) {
+            for (Rebuild.UndecidedKey undecided : plan.undecided()) {
+                tombstones.appendTombstone(ByteBuffer.wrap(undecided.key()), 0, undecided.key().length, sequence--);
             }
-        } catch (NoSuchFileException e) {
-            return; // nothing to preserve
+            return tombstones.finish();
         }
     }
 
@@ -183,12 +220,16 @@ public final class Repair {
             return null;
         }
         StoreId storeId = plan.manifest().storeId();
-        Salvage salvage = new Salvage(directory, plan.manifest(), damage.segment(), damage.end());
+        Salvage salvage = new Salvage(directory, plan.manifest().sequenceCeiling(), damage.segment(), damage.end());
         Dictionary dictionary = damage.kept() > 0 ? salvage.dictionary() : null;
         try (SegmentWriter repaired =
                 SegmentWriter.create(directory, storeId, id, damage.end(), dictionary, WritableFile::write)) {
             if (damage.kept() > 0) {
-                salvage.walk(repaired::append);
+                salvage.walk(record -> {
+                    if (!damage.isDuplicate(record.sequence())) {
+                        repaired.append(record);
+                    }
+                });
             }
             for (Damage.LostRecord record : known) {
                 repaired.appendTombstone(ByteBuffer.wrap(record.key()), 0, record.key().length, record.version());

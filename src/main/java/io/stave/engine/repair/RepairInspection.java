@@ -2,6 +2,7 @@ package io.stave.engine.repair;
 
 import io.stave.CorruptionException;
 import io.stave.engine.format.hint.BadHintException;
+import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
@@ -12,7 +13,6 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.format.segment.SegmentScanner;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
@@ -36,6 +36,7 @@ final class RepairInspection {
     private final StoreDirectory directory;
     private final Manifest manifest;
     private final List<Damage> damages = new ArrayList<>();
+    private final List<ListedSegment> hints = new ArrayList<>();
 
     RepairInspection(StoreDirectory directory, Manifest manifest) {
         this.directory = directory;
@@ -45,21 +46,28 @@ final class RepairInspection {
     /**
      * Builds a repair plan.
      *
-     * @throws CorruptionException if the MANIFEST is corrupt, since the live files are then unknown
+     * @throws CorruptionException if a segment was renamed or comes from another store
      */
     static RepairPlan plan(StoreDirectory directory) throws IOException {
-        RepairInspection inspection = new RepairInspection(directory, manifest(directory));
-        inspection.inspect();
-        return new RepairPlan(inspection.manifest, List.copyOf(inspection.damages));
-    }
-
-    private static Manifest manifest(StoreDirectory directory) throws IOException {
+        Manifest manifest;
         try {
-            return ManifestFile.read(directory);
+            manifest = ManifestFile.read(directory);
+        } catch (CorruptionException e) {
+            return RebuildInspection.plan(directory, describe(e));
         } catch (NoSuchFileException e) {
-            StoreFiles.checkNoDataFiles(directory);
-            throw e;
+            if (SegmentDiscovery.of(directory).lastId() == 0) {
+                throw e;
+            }
+            return RebuildInspection.plan(directory, LogParts.MISSING_FILE);
         }
+        String mismatch = ManifestCheck.mismatch(directory, manifest);
+        // During a dry run, a writer may have replaced both the files and the MANIFEST.
+        if (mismatch != null && ManifestFile.isCurrent(directory, manifest)) {
+            return RebuildInspection.plan(directory, mismatch);
+        }
+        RepairInspection inspection = new RepairInspection(directory, manifest);
+        inspection.inspect();
+        return new RepairPlan(manifest, List.copyOf(inspection.damages), List.copyOf(inspection.hints), null);
     }
 
     private void inspect() throws IOException {
@@ -68,17 +76,23 @@ final class RepairInspection {
             if (segment.isSealed()) {
                 String reason = reason(segment);
                 if (reason != null) {
-                    damages.add(salvage(segment, segment.length(), reason));
+                    damages.add(salvage(directory, manifest.sequenceCeiling(), segment, segment.length(), reason));
+                } else if (hasDamagedHint(segment)) {
+                    hints.add(segment);
                 }
             } else {
                 unsealed.add(segment);
             }
         }
-        List<LogPart> parts = LogParts.of(directory, manifest, unsealed);
+        List<LogPart> parts = LogParts.of(directory, manifest.sequenceCeiling(), unsealed);
         if (parts.stream().anyMatch(part -> part.reason() != null)) {
             for (LogPart part : parts) {
-                damages.add(
-                        salvage(part.segment(), part.end(), part.reason() == null ? Damage.COLLATERAL : part.reason()));
+                damages.add(salvage(
+                        directory,
+                        manifest.sequenceCeiling(),
+                        part.segment(),
+                        part.end(),
+                        part.reason() == null ? Damage.COLLATERAL : part.reason()));
             }
         }
     }
@@ -87,11 +101,25 @@ final class RepairInspection {
     private @Nullable String reason(ListedSegment segment) throws IOException {
         try {
             check(directory, segment);
-            return null;
+            return segment.damaged() ? "none now, but merges skip the segment because one found it damaged" : null;
         } catch (CorruptionException e) {
-            return "at offset " + e.offset() + ": expected " + e.expected() + ", found " + e.actual();
+            return describe(e);
         } catch (NoSuchFileException e) {
             return LogParts.MISSING_FILE;
+        }
+    }
+
+    static String describe(CorruptionException e) {
+        return "at offset " + e.offset() + ": expected " + e.expected() + ", found " + e.actual();
+    }
+
+    private boolean hasDamagedHint(ListedSegment segment) throws IOException {
+        try (HintReader hint =
+                HintReader.open(directory, segment.storeId(), segment.id(), segment.length(), segment.digest())) {
+            hint.read(entry -> {});
+            return !hint.indexAndFilterVerify();
+        } catch (BadHintException e) {
+            return directory.exists(HintFile.name(segment.id()));
         }
     }
 
@@ -121,15 +149,17 @@ final class RepairInspection {
     }
 
     /** Determines what can be salvaged from a segment. */
-    private Damage salvage(ListedSegment segment, long end, String reason) throws IOException {
+    static Damage salvage(
+            StoreDirectory directory, long sequenceCeiling, ListedSegment segment, long end, String reason)
+            throws IOException {
         String name = SegmentNames.segment(segment.id());
-        Salvage salvage = new Salvage(directory, manifest, segment, end);
+        Salvage salvage = new Salvage(directory, sequenceCeiling, segment, end);
         DictionaryCopies copies;
         try {
             salvage.walk(record -> {});
             copies = salvage.dictionaryCopies();
         } catch (NoSuchFileException e) {
-            return gone(segment, end, name, reason);
+            return gone(directory, segment, end, name, reason);
         }
         String description = reason;
         List<Damage.Range> lost = salvage.lost();
@@ -140,7 +170,15 @@ final class RepairInspection {
             lost = between(copies, lost);
         }
         return new Damage(
-                segment, name, description, end, salvage.kept(), lost, salvage.tail(), lostRecords(segment, lost));
+                segment,
+                name,
+                description,
+                end,
+                salvage.kept(),
+                lost,
+                salvage.tail(),
+                lostRecords(directory, segment, lost),
+                null);
     }
 
     /** Excludes a copy of the dictionary from the lost ranges, since the repair restores it. */
@@ -152,7 +190,8 @@ final class RepairInspection {
                 .toList();
     }
 
-    private Damage gone(ListedSegment segment, long known, String name, String reason) {
+    private static Damage gone(
+            StoreDirectory directory, ListedSegment segment, long known, String name, String reason) {
         long end = known == Salvage.WHOLE_FILE ? segment.length() : known;
         return new Damage(
                 segment,
@@ -162,11 +201,13 @@ final class RepairInspection {
                 0,
                 end <= SegmentHeader.LENGTH ? List.of() : List.of(new Damage.Range(SegmentHeader.LENGTH, end)),
                 null,
-                lostRecords(segment, List.of(new Damage.Range(0, Long.MAX_VALUE))));
+                lostRecords(directory, segment, List.of(new Damage.Range(0, Long.MAX_VALUE))),
+                null);
     }
 
     /** Returns the hint file's entries within the lost ranges, or null if there is no valid hint file. */
-    private @Nullable List<Damage.LostRecord> lostRecords(ListedSegment segment, List<Damage.Range> lost) {
+    private static @Nullable List<Damage.LostRecord> lostRecords(
+            StoreDirectory directory, ListedSegment segment, List<Damage.Range> lost) {
         List<Damage.LostRecord> records = new ArrayList<>();
         if (lost.isEmpty()) {
             return records;

@@ -1,21 +1,47 @@
 package io.stave.engine.repair;
 
+import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The changes that a repair will make.
  *
- * @param manifest the MANIFEST that it starts from
+ * @param manifest the MANIFEST that it starts from; for a rebuild, a new one with the intact segments
  * @param damages the segments to replace, and what is salvaged from each
+ * @param hints the intact segments whose hints are damaged
+ * @param rebuild null unless the MANIFEST is rebuilt
  */
-public record RepairPlan(Manifest manifest, List<Damage> damages) {
+public record RepairPlan(
+        Manifest manifest,
+        List<Damage> damages,
+        List<ListedSegment> hints,
+        @Nullable Rebuild rebuild) {
 
     /** Whether there is nothing to repair. */
     public boolean isEmpty() {
-        return damages.isEmpty();
+        return !changesSegments() && hints.isEmpty();
+    }
+
+    /** Whether more than hints is repaired. */
+    public boolean changesSegments() {
+        return !damages.isEmpty() || rebuild != null;
+    }
+
+    List<Rebuild.UndecidedKey> undecided() {
+        return rebuild == null ? List.of() : rebuild.undecided();
+    }
+
+    /** The segment files that leave the store. */
+    List<String> replaced() {
+        Stream<String> leftovers =
+                rebuild == null ? Stream.of() : rebuild.leftovers().stream().map(Rebuild.Leftover::file);
+        return Stream.concat(damages.stream().map(Damage::file), leftovers).toList();
     }
 
     /**
@@ -33,13 +59,18 @@ public record RepairPlan(Manifest manifest, List<Damage> damages) {
                 manifest,
                 listed.stream()
                         .filter(damage -> unsealed || !damage.isCollateral())
-                        .toList());
+                        .toList(),
+                hints.stream()
+                        .filter(segment -> later.segment(segment.id()).isPresent())
+                        .toList(),
+                null);
     }
 
     /** The damage descriptions by file name. */
     Map<String, String> reasons() {
         Map<String, String> reasons = new TreeMap<>();
         damages.forEach(damage -> reasons.put(damage.file(), damage.reason()));
+        hints.forEach(segment -> reasons.put(HintFile.name(segment.id()), "damaged"));
         return reasons;
     }
 }

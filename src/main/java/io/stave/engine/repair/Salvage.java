@@ -3,7 +3,6 @@ package io.stave.engine.repair;
 import io.stave.CorruptionException;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.manifest.ListedSegment;
-import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.CompressedRecords;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordSearch;
@@ -14,7 +13,6 @@ import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -25,10 +23,8 @@ final class Salvage {
     /** The end offset to use when the real one is unknown, meaning the whole file. */
     static final long WHOLE_FILE = Long.MAX_VALUE;
 
-    private static final int CHUNK = 64 * 1024;
-
     private final StoreDirectory directory;
-    private final Manifest manifest;
+    private final long sequenceCeiling;
     private final ListedSegment segment;
     private final long end;
     private final List<Damage.Range> lost = new ArrayList<>();
@@ -36,9 +32,9 @@ final class Salvage {
     private long kept;
 
     /** {@code end} must be a batch boundary. */
-    Salvage(StoreDirectory directory, Manifest manifest, ListedSegment segment, long end) {
+    Salvage(StoreDirectory directory, long sequenceCeiling, ListedSegment segment, long end) {
         this.directory = directory;
-        this.manifest = manifest;
+        this.sequenceCeiling = sequenceCeiling;
         this.segment = segment;
         this.end = end;
     }
@@ -60,11 +56,13 @@ final class Salvage {
 
     /** Visits each valid record in file order. */
     void walk(RecordVisitor visitor) throws IOException {
+        kept = 0;
+        lost.clear();
         try (ReadableFile file = directory.open(SegmentNames.segment(segment.id()))) {
             long length = file.length();
             long limit = Math.min(end, length);
             // The last record may itself end in zeros, so trailing zeros are read but not counted as lost.
-            long used = end == WHOLE_FILE ? dataEnd(file, length) : limit;
+            long used = end == WHOLE_FILE ? RecordSearch.dataEnd(file, 0) : limit;
             SegmentWalk walk = new SegmentWalk();
             long at = SegmentHeader.LENGTH;
             while (at < used) {
@@ -82,7 +80,7 @@ final class Salvage {
                 lost.add(new Damage.Range(Math.max(length, SegmentHeader.LENGTH), end));
             }
             if (!segment.isSealed() && limit < length) {
-                long last = dataEnd(file, length);
+                long last = RecordSearch.dataEnd(file, 0);
                 tail = last > limit ? new Damage.Range(limit, last) : null;
             }
         }
@@ -142,20 +140,6 @@ final class Salvage {
 
     /** Bounds the sequence field: no sequence exceeds the ceiling, and a sync marker stores an offset there. */
     private long maxSequenceField(long length) {
-        return Math.max(manifest.sequenceCeiling(), length);
-    }
-
-    /** Returns the offset just past the last nonzero byte, which skips preallocated space. */
-    private static long dataEnd(ReadableFile file, long length) throws IOException {
-        ByteBuffer chunk = ByteBuffer.allocate(CHUNK);
-        for (long from = (length - 1) / CHUNK * CHUNK; from >= 0; from -= CHUNK) {
-            int n = file.read(chunk.clear(), from);
-            for (int i = n - 1; i >= 0; i--) {
-                if (chunk.get(i) != 0) {
-                    return from + i + 1;
-                }
-            }
-        }
-        return 0;
+        return Math.max(sequenceCeiling, length);
     }
 }

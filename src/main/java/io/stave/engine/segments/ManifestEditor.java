@@ -7,6 +7,7 @@ import io.stave.engine.format.manifest.History;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
@@ -49,6 +50,7 @@ public final class ManifestEditor {
     private Manifest manifest;
     private long nextSegmentId;
     private boolean closing;
+    private boolean mergedFileChecked;
 
     private volatile long sequenceCeiling;
     private volatile History history;
@@ -78,6 +80,23 @@ public final class ManifestEditor {
         this.nextSegmentId = nextSegmentId;
         this.sequenceCeiling = manifest.sequenceCeiling();
         this.history = manifest.history();
+    }
+
+    /**
+     * Returns the sequence that separates the past of a MANIFEST from its future (I16). A segment that it or an earlier
+     * one has dropped holds no higher sequence, and a segment that a later one adds to the log does.
+     */
+    public static long lastKnownSequence(Manifest manifest) {
+        RetentionState retention = manifest.kept();
+        long merged = Math.max(manifest.history().last(), retention == null ? 0 : retention.from());
+        // The ceiling rises by a block only when writes are within the margin, or when an open skips past it.
+        long torn = manifest.sequenceCeiling() - SEQUENCE_BLOCK - SEQUENCE_MARGIN;
+        return Math.max(manifest.lastSealedSequence(), Math.max(merged, torn));
+    }
+
+    /** Returns the ceiling at which {@link #lastKnownSequence} covers all unsealed segments of this MANIFEST. */
+    public static long ceilingAfterDroppingLog(Manifest manifest) {
+        return manifest.sequenceCeiling() + SEQUENCE_BLOCK + SEQUENCE_MARGIN;
     }
 
     /**
@@ -164,6 +183,15 @@ public final class ManifestEditor {
         return nextSegmentId++;
     }
 
+    /** Allocates the id of a merge's output, which a repair can tell from a live segment by the {@link MergedFile}. */
+    public synchronized long newOutputId() {
+        if (!mergedFileChecked && MergedFile.read(directory) == null) {
+            writeMergedFile();
+        }
+        mergedFileChecked = true;
+        return newFileId();
+    }
+
     /** Lists a new active segment, whose file and directory entry must already be fsynced. */
     public void addActive(long id, long minSequence) {
         edit(m -> m.with(ListedSegment.active(storeId, id, minSequence)));
@@ -185,8 +213,19 @@ public final class ManifestEditor {
      * @param forced the synced length of each unsealed segment. The records that supersede dropped ones may not be
      *     covered by a sync marker yet, so readers in other processes need this to know how far they may read
      */
-    public void merged(Collection<Long> inputs, List<ListedSegment> outputs, Map<Long, Long> forced) {
+    public synchronized void merged(Collection<Long> inputs, List<ListedSegment> outputs, Map<Long, Long> forced) {
         edit(m -> replace(m.withForced(forced), inputs, outputs));
+        writeMergedFile();
+    }
+
+    private void writeMergedFile() {
+        health.check();
+        try {
+            MergedFile.write(directory, manifest, nextSegmentId - 1);
+        } catch (IOException | RuntimeException | Error e) {
+            // Only a stopped store keeps the outputs of a merge that throws after its commit.
+            throw health.stop(e);
+        }
     }
 
     /** Marks a segment as damaged. */

@@ -16,6 +16,12 @@ public final class StoreFiles {
      */
     public static final String CHECKPOINT = "CHECKPOINT";
 
+    /**
+     * An empty marker file that exists while a checkpoint is written. It distinguishes the unlisted files of an
+     * interrupted update from those of a store over which a checkpoint was copied (I16).
+     */
+    public static final String CHECKPOINT_UPDATE = "CHECKPOINT.tmp";
+
     /** A copy of the keydir that releases up to 0.3 wrote at a clean close. It is never read, only deleted. */
     public static final String OLD_KEYDIR = "KEYDIR";
 
@@ -35,7 +41,7 @@ public final class StoreFiles {
                         0,
                         "a manifest, because the directory holds " + name,
                         "no file",
-                        "Restore MANIFEST from a backup, or open another directory for a new store.");
+                        ManifestFile.ADVICE);
             }
         }
     }
@@ -58,6 +64,8 @@ public final class StoreFiles {
     public static boolean isOurs(String name) {
         return isData(name)
                 || name.equals("MANIFEST.tmp")
+                || name.equals(MergedFile.TEMPORARY_NAME)
+                || name.equals(CHECKPOINT_UPDATE)
                 || name.equals(OLD_KEYDIR)
                 || name.equals(CHECKPOINT)
                 || name.matches("[0-9a-f]{16}\\.(seg|hint|blob)\\.tmp")

@@ -14,10 +14,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests a valid but stale MANIFEST next to newer files. If it contradicts the files, the open fails; otherwise the
- * store shows one of its past states, never a mixture.
- */
+/** Tests that an open rejects a valid but stale MANIFEST next to newer files (I16). */
 class ManifestRollbackTest {
 
     @BeforeAll
@@ -54,7 +51,7 @@ class ManifestRollbackTest {
         CorruptionException e = refusal(rolledBack(image, 0));
         assertEquals("MANIFEST", e.file());
         assertEquals("a manifest that covers " + SegmentNames.segment(2), e.expected());
-        assertEquals("one that reserved segment ids up to 1: an older one was put back", e.actual());
+        assertEquals("an older one, such as that of a backup", e.actual());
     }
 
     @Test
@@ -85,16 +82,12 @@ class ManifestRollbackTest {
                 .close()
                 .end("merged");
         CorruptionException e = refusal(rolledBack(image, 0));
-        assertEquals(SegmentNames.segment(2), e.file());
-        assertEquals("no file", e.actual());
+        assertEquals("MANIFEST", e.file());
+        assertEquals("an older one, such as that of a backup", e.actual());
     }
 
-    /**
-     * This is undetectable: the files do not record that they were once listed. The result is a consistent earlier
-     * state.
-     */
     @Test
-    void manifestRolledBackWithinOneRunYieldsAnEarlierState() {
+    void openRejectsManifestRolledBackWithinOneRun() {
         StoreImage image = new StoreImageBuilder()
                 .open()
                 .put(0, 2000)
@@ -104,7 +97,7 @@ class ManifestRollbackTest {
                 .put(3, 2000)
                 .close()
                 .end("one session");
-        assertEquals(Verdict.CUT, new DamageChecker(rolledBack(image, 0)).write(false));
+        assertEquals("MANIFEST", refusal(rolledBack(image, 0)).file());
     }
 
     /** No valid log has sequences above the ceiling. */

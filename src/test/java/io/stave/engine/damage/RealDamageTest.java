@@ -110,7 +110,8 @@ class RealDamageTest {
                 "STATS",
                 "STATS.tmp",
                 "RESERVE",
-                "000000000000000f.seg",
+                "MERGED",
+                "MERGED.tmp",
                 "000000000000000f.hint",
                 "000000000000000f.hint.tmp",
                 "memory-1.tmp",
@@ -132,6 +133,18 @@ class RealDamageTest {
         assertTrue(Files.exists(path.resolve(file).resolve("not empty")));
     }
 
+    /** It may hold writes that the MANIFEST does not know (I16). */
+    @Test
+    void unreadableUnlistedSegmentFailsOpenAndIsKept() throws IOException {
+        Path path = store();
+        Path segment = path.resolve("000000000000000f.seg");
+        Files.createSymbolicLink(segment, segment);
+        StaveException e = assertThrows(StaveException.class, () -> Stave.open(path, StoreImageBuilder.OPTIONS));
+        assertTrue(String.valueOf(e.getMessage()).contains("000000000000000f.seg"), e::toString);
+        Files.delete(segment);
+        assertWhole(path);
+    }
+
     @Test
     void symlinksToFilesAreFollowed() throws IOException {
         Path path = store();
@@ -151,7 +164,7 @@ class RealDamageTest {
     @ParameterizedTest
     @ValueSource(strings = {"nowhere", "itself"})
     void danglingSymlinkFailsOpenOnlyForRequiredFiles(String where) throws IOException {
-        for (String file : List.of(FIRST, HINT, "MANIFEST", "OWNER", "STATS", "RESERVE", "000000000000000f.seg")) {
+        for (String file : List.of(FIRST, HINT, "MANIFEST", "OWNER", "STATS", "RESERVE", "MERGED")) {
             Path path = temporary.resolve("store with " + file);
             new DamagedStore(image).saveTo(path);
             Path link = path.resolve(file);

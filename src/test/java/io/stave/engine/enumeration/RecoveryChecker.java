@@ -17,6 +17,9 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.StoreModel;
+import io.stave.engine.repair.RepairPlan;
+import io.stave.engine.repair.SimulatedRepair;
+import io.stave.engine.segments.MergedFile;
 import io.stave.engine.support.TestClock;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -81,6 +84,7 @@ final class RecoveryChecker {
             recoverAgain(crashed, store, contents);
             recoverByScan(store, contents);
         }
+        rebuildManifest(contents);
         assertEquals(List.of(), directory.leaks());
         SimulatedDirectory closed = copy(directory);
         checkSameFiles(closed, copy(crashed));
@@ -111,6 +115,22 @@ final class RecoveryChecker {
 
     private static SimulatedDirectory copy(SimulatedDirectory directory) {
         return directory.afterCrash(CrashState.everything());
+    }
+
+    /** The segments are the truth: without the MANIFEST, a repair must find what recovery finds. */
+    private void rebuildManifest(Map<Integer, ModelValue> contents) throws IOException {
+        if (left.list().stream().noneMatch(name -> name.endsWith(".seg"))) {
+            return;
+        }
+        SimulatedDirectory directory = copy(left);
+        directory.capacity(AMPLE_CAPACITY);
+        directory.delete(ManifestFile.NAME);
+        RepairPlan plan = SimulatedRepair.run(directory, new SimulatedDirectory());
+        assertEquals(List.of(), directory.leaks());
+        try (Stave store = open(directory.afterCrash(CrashState.syncedOnly()))) {
+            assertEquals(contents, StoreModel.contents(store), () -> "after rebuilding the MANIFEST: " + plan);
+            checkClean(store);
+        }
     }
 
     /** A read-only open must see what recovery finds. */
@@ -189,7 +209,7 @@ final class RecoveryChecker {
         return segmentStats;
     }
 
-    /** Another recovery changes only the MANIFEST, and files that depend on free space. */
+    /** Another recovery changes only the MANIFEST, its copy, and files that depend on free space. */
     private void checkSameFiles(SimulatedDirectory once, SimulatedDirectory twice) throws IOException {
         assertEquals(sameEachTime(once), sameEachTime(twice), "files after a second recovery");
         for (String name : sameEachTime(once)) {
@@ -203,7 +223,8 @@ final class RecoveryChecker {
 
     private List<String> sameEachTime(SimulatedDirectory directory) throws IOException {
         return directory.list().stream()
-                .filter(name -> !name.equals(RESERVE) && !(tight && name.endsWith(".hint")))
+                .filter(name ->
+                        !name.equals(RESERVE) && !name.equals(MergedFile.NAME) && !(tight && name.endsWith(".hint")))
                 .toList();
     }
 

@@ -103,8 +103,11 @@ class MergeFailureTest extends MergeStores {
         store.put(key("active"), new byte[10]);
         Map<Integer, ModelValue> expected = StoreModel.contents(store);
         List<Long> segments = ids(store).subList(0, 3);
+        AtomicBoolean copying = new AtomicBoolean();
         GateDirectory.Rule appending = gated.rule((act, name, position, length) -> {
-            if (act == GateDirectory.FileOp.FORCE_NAMES) {
+            if (act == GateDirectory.FileOp.CREATE && GateDirectory.segment(name)) {
+                copying.set(true);
+            } else if (copying.get() && act == GateDirectory.FileOp.FORCE_NAMES) {
                 store.put(key("late"), new byte[1], WriteOptions.defaults().durability(Durability.OS));
             }
         });
@@ -160,8 +163,14 @@ class MergeFailureTest extends MergeStores {
             String active = store.stats().segments().get(ids(store).size() - 1).fileName();
             GateDirectory.Gate force = gated.hold(GateDirectory.FileOp.FORCE, active::equals);
             Thread[] merging = new Thread[1];
+            AtomicBoolean copying = new AtomicBoolean();
             GateDirectory.Rule committing = gated.rule((act, name, position, length) -> {
-                if (act == GateDirectory.FileOp.FORCE_NAMES && Thread.currentThread() == merging[0] && !forced.get()) {
+                if (act == GateDirectory.FileOp.CREATE && GateDirectory.segment(name)) {
+                    copying.set(true);
+                } else if (copying.get()
+                        && act == GateDirectory.FileOp.FORCE_NAMES
+                        && Thread.currentThread() == merging[0]
+                        && !forced.get()) {
                     early.set(true);
                 }
             });

@@ -141,6 +141,7 @@ class RecoveryTest {
                         "0000000000000003.seg",
                         "LOCK",
                         "MANIFEST",
+                        "MERGED",
                         "somebody else's"),
                 directory.afterCrash(CrashState.everything()).list());
     }

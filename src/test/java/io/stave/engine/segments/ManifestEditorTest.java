@@ -114,12 +114,12 @@ class ManifestEditorTest {
 
     @Test
     void manifestEditsAreDurableOnReturn() throws IOException {
-        manifestEditor.addActive(1, 10);
+        manifestEditor.addActive(manifestEditor.newFileId(), 10);
         assertEquals(List.of(ListedSegment.active(LogFile.STORE, 1, 10)), onDisk().segments());
         ListedSegment sealed = ListedSegment.sealed(LogFile.STORE, 1, 500, 42, 10, 20);
         manifestEditor.seal(sealed);
         assertEquals(List.of(sealed), onDisk().segments());
-        ListedSegment output = ListedSegment.sealed(LogFile.STORE, 2, 400, 43, 11, 20);
+        ListedSegment output = ListedSegment.sealed(LogFile.STORE, manifestEditor.newOutputId(), 400, 43, 11, 20);
         manifestEditor.merged(List.of(1L), List.of(output), Map.of());
         assertEquals(List.of(output), onDisk().segments());
         manifestEditor.markDamaged(2);

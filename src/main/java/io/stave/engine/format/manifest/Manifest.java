@@ -131,6 +131,11 @@ public record Manifest(
                 storeId, secret, generation, sequenceCeiling, segmentIdCeiling, origins, changed, kept, history);
     }
 
+    /** Returns a copy of the same generation, with a new segment id ceiling. */
+    public Manifest copyWithIdCeiling(long ceiling) {
+        return new Manifest(storeId, secret, generation, sequenceCeiling, ceiling, origins, segments, kept, history);
+    }
+
     /** Returns a copy of the same generation, with a new retention state. */
     public Manifest withKept(@Nullable RetentionState nowKept) {
         return new Manifest(

@@ -21,6 +21,10 @@ public final class ManifestFile {
     /** The name under which the next MANIFEST is written. A crash may leave it behind. */
     public static final String TEMPORARY_NAME = "MANIFEST.tmp";
 
+    /** The remedy for a missing, damaged or stale MANIFEST. */
+    public static final String ADVICE =
+            "Run 'stave repair' on the directory to rebuild the MANIFEST from the segments. Do not replace it with an older copy.";
+
     private ManifestFile() {}
 
     /**
@@ -31,7 +35,16 @@ public final class ManifestFile {
      * @throws FormatVersionException if a newer release wrote it
      */
     public static Manifest read(StoreDirectory directory) throws IOException {
-        try (ReadableFile file = directory.open(NAME)) {
+        try {
+            return read(directory, NAME);
+        } catch (CorruptionException e) {
+            throw new CorruptionException(NAME, e.offset(), e.expected(), e.actual(), ADVICE);
+        }
+    }
+
+    /** Reads a manifest that is stored under any name. */
+    public static Manifest read(StoreDirectory directory, String name) throws IOException {
+        try (ReadableFile file = directory.open(name)) {
             // Verify the header and the file length before allocating a buffer.
             ByteBuffer header = FileHeader.read(file, ManifestFormat.MAGIC, ManifestFormat.VERSION);
             int count = ManifestFormat.count(header);
@@ -40,14 +53,14 @@ public final class ManifestFile {
             long length = file.length();
             if (length != announced || !ManifestFormat.withinLimits(count, origins)) {
                 throw new CorruptionException(
-                        NAME,
+                        name,
                         Math.min(length, announced),
                         announced + " bytes for " + Integer.toUnsignedString(count) + " segments",
                         length + " bytes");
             }
             ByteBuffer bytes = ByteBuffer.allocate((int) length).order(ByteOrder.LITTLE_ENDIAN);
             file.read(bytes, 0);
-            return ManifestFormat.decode(bytes.flip(), NAME);
+            return ManifestFormat.decode(bytes.flip(), name);
         }
     }
 
@@ -95,38 +108,44 @@ public final class ManifestFile {
      * @throws IOException if the old manifest is definitely still in place
      */
     public static void install(StoreDirectory directory, Manifest manifest) throws IOException {
+        install(directory, manifest, NAME);
+    }
+
+    /** Installs a manifest under any name. */
+    public static void install(StoreDirectory directory, Manifest manifest, String name) throws IOException {
+        String temporary = name + ".tmp";
         ByteBuffer bytes = ManifestFormat.encode(manifest);
-        assert ManifestFormat.decode(bytes.duplicate().order(ByteOrder.LITTLE_ENDIAN), NAME)
+        assert ManifestFormat.decode(bytes.duplicate().order(ByteOrder.LITTLE_ENDIAN), name)
                 .equals(manifest);
-        directory.delete(TEMPORARY_NAME);
-        try (WritableFile file = directory.create(TEMPORARY_NAME)) {
+        directory.delete(temporary);
+        try (WritableFile file = directory.create(temporary)) {
             file.write(bytes, 0);
             file.force();
         } catch (NoSpaceException e) {
-            deleteTemporary(directory, e);
+            deleteTemporary(directory, temporary, e);
             throw e;
         }
-        rename(directory);
+        rename(directory, temporary, name);
         directory.forceNames();
     }
 
     /** Deletes the partial temporary file, to free space on a full disk. */
-    private static void deleteTemporary(StoreDirectory directory, NoSpaceException cause) {
+    private static void deleteTemporary(StoreDirectory directory, String temporary, NoSpaceException cause) {
         try {
-            directory.delete(TEMPORARY_NAME);
+            directory.delete(temporary);
         } catch (IOException e) {
             cause.addSuppressed(e);
         }
     }
 
     /** A failed rename may still have taken effect, unless the disk was full or the file was in use. */
-    private static void rename(StoreDirectory directory) throws IOException {
+    private static void rename(StoreDirectory directory, String temporary, String name) throws IOException {
         try {
-            FileInUseException.retry(() -> directory.rename(TEMPORARY_NAME, NAME));
+            FileInUseException.retry(() -> directory.rename(temporary, name));
         } catch (NoSpaceException | FileInUseException e) {
             throw e;
         } catch (IOException e) {
-            throw new ForceFailedException(NAME, e);
+            throw new ForceFailedException(name, e);
         }
     }
 }

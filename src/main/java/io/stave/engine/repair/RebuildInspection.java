@@ -1,0 +1,332 @@
+package io.stave.engine.repair;
+
+import io.stave.CorruptionException;
+import io.stave.engine.format.manifest.History;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.StoreSecret;
+import io.stave.engine.format.segment.CompressedRecords;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordSearch;
+import io.stave.engine.format.segment.ScanResult;
+import io.stave.engine.format.segment.SegmentCompression;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.format.segment.SegmentScanner;
+import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.StoreId;
+import io.stave.engine.segments.ManifestEditor;
+import io.stave.engine.segments.MergedFile;
+import io.stave.engine.segments.StoreFiles;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Plans a new MANIFEST from the segments alone. Read-only.
+ *
+ * <p>The newest record of each key wins, so the store is the union of its segments, except for:
+ *
+ * <ul>
+ *   <li>segments that {@link MergedFile} shows to be obsolete, whose puts may have lost their tombstones (I6);
+ *   <li>second copies of a record, which an interrupted merge leaves (I3);
+ *   <li>the torn tail of the log, which recovery would also drop (I4).
+ * </ul>
+ */
+final class RebuildInspection {
+
+    /** Versions to skip. The highest ones may be gone: merges drop records, and each crash skips 2^24. */
+    static final long SEQUENCE_MARGIN = 1L << 36;
+
+    /** File ids to skip, for the same reason. */
+    static final long ID_MARGIN = 1L << 24;
+
+    private static final long NO_CEILING = Long.MAX_VALUE;
+
+    private final StoreDirectory directory;
+    private final SegmentDiscovery files;
+    private final @Nullable Manifest merged;
+    private final SegmentScanner scanner = new SegmentScanner();
+
+    private final SequenceSet seen = new SequenceSet();
+    private final SequenceSet copied = new SequenceSet();
+    private final NavigableMap<String, Salvage> contents = new TreeMap<>();
+
+    private final List<ListedSegment> intact = new ArrayList<>();
+    private final List<Damage> damages = new ArrayList<>();
+    private final List<Rebuild.Leftover> leftovers = new ArrayList<>();
+
+    private RebuildInspection(StoreDirectory directory, SegmentDiscovery files) {
+        this.directory = directory;
+        this.files = files;
+        this.merged = files.merged();
+    }
+
+    /**
+     * Reads every segment.
+     *
+     * @param reason what is wrong with the old MANIFEST
+     * @throws CorruptionException if a segment was renamed or comes from an unrelated store
+     */
+    static RepairPlan plan(StoreDirectory directory, String reason) throws IOException {
+        return new RebuildInspection(directory, SegmentDiscovery.of(directory)).plan(reason);
+    }
+
+    private RepairPlan plan(String reason) throws IOException {
+        leftovers.addAll(files.unidentified());
+        NavigableMap<Long, FoundSegment> live = new TreeMap<>();
+        for (FoundSegment segment : files.segments().values()) {
+            if (!isObsolete(segment)) {
+                live.put(segment.id(), segment);
+            } else if (directory.exists(segment.name())) {
+                leftovers.add(new Rebuild.Leftover(segment.name(), "obsolete according to " + MergedFile.NAME));
+            }
+        }
+        Map<Long, LogPart> tail = tail(live);
+        for (FoundSegment segment : live.values()) {
+            checkDescends(segment, live.headMap(segment.id(), false));
+            inspect(segment, tail.get(segment.id()));
+        }
+        // A record is not lost if another segment has a copy.
+        damages.replaceAll(damage -> damage.withRecords(record -> seen.add(record.version())));
+        List<String> missing = missing();
+        boolean decided = merged != null && missing.isEmpty();
+        List<Rebuild.UndecidedKey> undecided =
+                decided || copied.size() == 0 ? List.of() : UndecidedKeys.find(contents, copied);
+        Rebuild rebuild = new Rebuild(reason, List.copyOf(leftovers), undecided, warnings(missing));
+        return new RepairPlan(manifest(), List.copyOf(damages), List.of(), rebuild);
+    }
+
+    private boolean isObsolete(FoundSegment segment) throws IOException {
+        if (merged == null
+                || !merged.knows(segment.storeId())
+                || segment.id() > merged.segmentIdCeiling()
+                || merged.segment(segment.id()).isPresent()) {
+            return false;
+        }
+        if (segment.isOutput() || !directory.exists(segment.name())) {
+            return true;
+        }
+        // A segment of the log gets its id some time before it is listed.
+        SequenceSet sequences = new SequenceSet();
+        new Salvage(directory, NO_CEILING, segment.unsealed(), Salvage.WHOLE_FILE)
+                .walk(record -> sequences.add(record.sequence()));
+        return sequences.size() > 0 && sequences.max() <= ManifestEditor.lastKnownSequence(merged);
+    }
+
+    /** Finds where the log ends in its newest segments, the only ones that a crash can have torn. */
+    private Map<Long, LogPart> tail(NavigableMap<Long, FoundSegment> live) throws IOException {
+        FoundSegment segment = null;
+        for (FoundSegment last : live.descendingMap().values()) {
+            if (last.isLog() && dataEnd(last) > SegmentHeader.LENGTH) {
+                segment = last;
+                break;
+            }
+        }
+        List<ListedSegment> unsealed = new ArrayList<>();
+        for (;
+                segment != null && !segment.isSealed();
+                segment = live.headMap(segment.id()).get(segment.predecessorId())) {
+            unsealed.add(0, segment.unsealed());
+        }
+        return LogParts.of(directory, NO_CEILING, unsealed).stream()
+                .collect(Collectors.toMap(part -> part.segment().id(), part -> part));
+    }
+
+    private long dataEnd(FoundSegment segment) throws IOException {
+        try (ReadableFile file = directory.open(segment.name())) {
+            return RecordSearch.dataEnd(file, SegmentHeader.LENGTH);
+        }
+    }
+
+    /**
+     * A restored store continues the ids and sequences of its origin. The sequences of an unrelated store collide with
+     * them, and would hide or replace records.
+     */
+    private void checkDescends(FoundSegment segment, NavigableMap<Long, FoundSegment> older) {
+        FoundSegment previous = older.isEmpty() ? segment : older.lastEntry().getValue();
+        if (previous.storeId().equals(segment.storeId())) {
+            return;
+        }
+        boolean unrelated = merged == null
+                ? (segment.isLog() && segment.baseSequence() <= seen.max())
+                        || older.values().stream()
+                                .anyMatch(other -> other.storeId().equals(segment.storeId()))
+                : !merged.knows(segment.storeId()) || !merged.knows(previous.storeId());
+        if (unrelated) {
+            throw new CorruptionException(
+                    segment.name(),
+                    0,
+                    "a segment of store " + previous.storeId() + ", like " + previous.name(),
+                    "one of store " + segment.storeId(),
+                    "Move the files of the other store out of this directory, and repair again.");
+        }
+    }
+
+    /** Lists a segment as it is, plans to rewrite it, or sets it aside. {@code part} is null outside the tail. */
+    private void inspect(FoundSegment segment, @Nullable LogPart part) throws IOException {
+        if (!directory.exists(segment.name())) {
+            ListedSegment entry =
+                    ListedSegment.sealed(segment.storeId(), segment.id(), segment.length(), segment.digest(), 0, 0);
+            damages.add(
+                    RepairInspection.salvage(directory, NO_CEILING, entry, segment.length(), LogParts.MISSING_FILE));
+            return;
+        }
+        Scanned scanned = scan(segment, part);
+        Salvage salvage = new Salvage(directory, NO_CEILING, scanned.entry, scanned.end);
+        SequenceSet duplicates = new SequenceSet();
+        salvage.walk(record -> {
+            if (!seen.add(record.sequence())) {
+                duplicates.add(record.sequence());
+                if (segment.isSealed()) {
+                    copied.add(record.sequence());
+                }
+            }
+        });
+        contents.put(segment.name(), salvage);
+        boolean redundant = duplicates.size() == salvage.kept();
+        if (redundant && (scanned.damage == null || (!segment.isSealed() && !segment.isLog()))) {
+            String why = salvage.kept() == 0
+                    ? "it has no intact records"
+                    : "an interrupted merge left it; other segments have its records";
+            leftovers.add(new Rebuild.Leftover(segment.name(), why));
+        } else if (scanned.damage == null && duplicates.size() == 0) {
+            intact.add(scanned.entry);
+        } else {
+            String reason = Objects.requireNonNullElse(
+                    scanned.damage, "none, but an interrupted merge left some of its records in other segments too");
+            damages.add(RepairInspection.salvage(directory, NO_CEILING, scanned.entry, scanned.end, reason)
+                    .without(duplicates));
+        }
+    }
+
+    /** {@code entry} is complete only if there is no {@code damage}. {@code end} is as for {@link Salvage}. */
+    private record Scanned(
+            ListedSegment entry, long end, @Nullable String damage) {}
+
+    private Scanned scan(FoundSegment segment, @Nullable LogPart part) throws IOException {
+        StoreId storeId = segment.storeId();
+        long id = segment.id();
+        try (ReadableFile file = directory.open(segment.name())) {
+            long length = segment.isSealed() ? segment.length() : file.length();
+            long end = part != null ? part.end() : segment.isLog() && !segment.isSealed() ? Salvage.WHOLE_FILE : length;
+            long[] saved = {0};
+            ScanResult scan = scanner.scan(
+                    file,
+                    new SegmentHeader(storeId, id, 0, 0),
+                    end,
+                    false,
+                    record -> saved[0] += record.valueLength() - record.storedValueLength());
+            String damage = damage(segment, part, scan);
+
+            SegmentCompression compression = SegmentCompression.NONE;
+            SegmentHeader header = segment.header();
+            if (header == null ? CompressedRecords.readDictionary(file, storeId, id) != null : header.compressed()) {
+                DictionaryCopies copies = DictionaryCopies.verify(file, storeId, id, length);
+                compression = new SegmentCompression(2L * RecordFormat.length(0, copies.length(), false), saved[0]);
+                damage = damage == null && copies.isDamaged() ? "at the end of the file" : damage;
+            }
+            if (damage == null) {
+                return new Scanned(
+                        ListedSegment.sealed(
+                                        storeId, id, scan.end(), scan.digest(), scan.minSequence(), scan.maxSequence())
+                                .with(compression),
+                        scan.end(),
+                        null);
+            }
+            ListedSegment entry = part != null
+                    ? segment.unsealed()
+                    : ListedSegment.sealed(storeId, id, length, segment.digest(), 0, 0);
+            return new Scanned(entry.with(compression), end, damage);
+        }
+    }
+
+    private @Nullable String damage(FoundSegment segment, @Nullable LogPart part, ScanResult scan) throws IOException {
+        if (segment.header() == null) {
+            return "at offset 0: the header is damaged";
+        }
+        if (part != null) {
+            return part.reason() == null && dataEnd(segment) > scan.end()
+                    ? "the log ends in a torn write"
+                    : part.reason();
+        }
+        boolean whole = segment.isSealed()
+                ? scan.end() == segment.length() && scan.digest() == segment.digest()
+                : scan.stop() == ScanResult.Stop.LIMIT || (segment.isLog() && scan.clean());
+        return whole ? null : LogParts.damage(scan);
+    }
+
+    /** The sealed segments that {@code MERGED} lists, but that are gone. */
+    private List<String> missing() throws IOException {
+        Set<String> present = new HashSet<>(directory.list());
+        return merged == null
+                ? List.of()
+                : merged.segments().stream()
+                        .filter(ListedSegment::isSealed)
+                        .map(listed -> SegmentNames.segment(listed.id()))
+                        .filter(name -> !present.contains(name))
+                        .toList();
+    }
+
+    private List<String> warnings(List<String> missing) throws IOException {
+        List<String> warnings = new ArrayList<>();
+        if (merged == null) {
+            warnings.add(
+                    "there is no " + MergedFile.NAME
+                            + " file, which is normal before the first merge and up to release 0.4. If the store stopped during a merge, or with a snapshot open after one, deleted keys may be back");
+        }
+        if (!missing.isEmpty()) {
+            warnings.add(
+                    MergedFile.NAME + " lists missing segments: " + String.join(", ", missing)
+                            + ". Unless an earlier release merged them, their records are lost, and older or deleted values may be back");
+        }
+        if (merged == null && files.writers().size() > 1) {
+            warnings.add("the files were written by " + files.writers().size()
+                    + " stores, which is expected only after a restore");
+        }
+        if (directory.exists(StoreFiles.CHECKPOINT)) {
+            warnings.add("the directory is marked as a checkpoint. If that was interrupted, it lacks segments");
+        }
+        return List.copyOf(warnings);
+    }
+
+    /** The new epoch and the unknown retention state reject all earlier resume tokens (I14). */
+    private Manifest manifest() {
+        Set<StoreId> stores = new LinkedHashSet<>();
+        long lastSequence = seen.max();
+        long lastId = files.lastId();
+        if (merged != null) {
+            stores.add(merged.storeId());
+            lastSequence = Math.max(lastSequence, merged.sequenceCeiling());
+            lastId = Math.max(lastId, merged.segmentIdCeiling());
+        }
+        stores.addAll(files.writers());
+        StoreId storeId =
+                stores.isEmpty() ? StoreId.random() : stores.iterator().next();
+        stores.remove(storeId);
+        long ceiling = lastSequence + SEQUENCE_MARGIN;
+        History history = new History(List.of(new History.Epoch(new SecureRandom().nextLong(), ceiling)));
+        // The ceiling also serves as a generation that is higher than the lost one.
+        return new Manifest(
+                storeId,
+                StoreSecret.random(),
+                ceiling,
+                ceiling,
+                lastId + ID_MARGIN,
+                List.copyOf(stores),
+                intact,
+                null,
+                history);
+    }
+}

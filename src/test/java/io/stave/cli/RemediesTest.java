@@ -1,0 +1,158 @@
+package io.stave.cli;
+
+import static io.stave.cli.SampleStore.assertContains;
+import static io.stave.cli.SampleStore.bytes;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.stave.CorruptionException;
+import io.stave.Stave;
+import io.stave.engine.support.Silence;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Follows the remedies that error messages and OPERATIONS.md give for a store's files, literally. The store has been
+ * written since its backup, and must end up complete and healthy. See also {@link ManifestRepairTest}.
+ */
+class RemediesTest {
+
+    @TempDir
+    Path directory;
+
+    private SampleStore sample;
+    private SampleStore backup;
+
+    @BeforeEach
+    void createStoreAndBackup() {
+        Silence.enable();
+        sample = new SampleStore(directory.resolve("store"));
+        backup = new SampleStore(directory.resolve("backup"));
+        try (Stave store = sample.open()) {
+            sample.fill(store, "old");
+            store.checkpointCopy(backup.path);
+            backup.expected.putAll(sample.expected);
+            sample.fill(store, "new");
+        }
+    }
+
+    private void restoreFromBackup(Path file) throws IOException {
+        sample.copyIn(backup.path.resolve(file.getFileName()));
+    }
+
+    @ParameterizedTest
+    @CsvSource({".seg, value of old9", ".seg, STAVESEG", ".blob, large old"})
+    void restoringDamagedFileFromBackup(String suffix, String text) throws IOException {
+        Path damaged = sample.damage(suffix, text);
+        assertContains("restore the file from a backup", sample.run(3, "verify"));
+        restoreFromBackup(damaged);
+        sample.assertIntact();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {".seg", ".blob"})
+    void restoringMissingFileFromBackup(String suffix) throws IOException {
+        Path file = sample.files(suffix).get(0);
+        Files.delete(file);
+        assertContains("restore the file from a backup", sample.run(3, "verify"));
+        restoreFromBackup(file);
+        sample.assertIntact();
+    }
+
+    @Test
+    void restoringSegmentThatAMergeFoundDamaged() throws IOException {
+        Path damaged = sample.damage(".seg", "value of old9");
+        try (Stave store = sample.open()) {
+            store.merge();
+            assertContains("stave repair", store.health().toString());
+        }
+        restoreFromBackup(damaged);
+        sample.run(0, "repair");
+        sample.assertIntact();
+    }
+
+    @ParameterizedTest
+    @CsvSource({".seg, value of old9, old9", ".blob, large old, oldblob", ".seg, oldblob, oldblob"})
+    void puttingDamagedValueAgain(String suffix, String text, String key) throws IOException {
+        sample.damage(suffix, text);
+        try (Stave store = sample.open()) {
+            assertContains(
+                    "put it again",
+                    assertThrows(CorruptionException.class, () -> store.get(bytes(key)))
+                            .getMessage());
+            sample.put(store, key, "again");
+            assertArrayEquals(bytes("again"), store.get(bytes(key)));
+        }
+        sample.run(0, "repair");
+        sample.assertIntact();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"hint rebuild", "repair"})
+    void rebuildingDamagedHint(String command) throws IOException {
+        sample.damage(".hint", "old");
+        assertContains("stave hint rebuild", sample.run(3, "verify"));
+        sample.run(0, command.split(" "));
+        sample.assertIntact();
+    }
+
+    @Test
+    void deletingHintsAndAuxiliaryFilesOfClosedStore() throws IOException {
+        sample.run(0, "merge");
+        for (Path file : sample.files("")) {
+            if (!file.toString().matches(".*(\\.seg|\\.blob|MANIFEST)")) {
+                Files.delete(file);
+            }
+        }
+        sample.open().close();
+        sample.run(0, "hint", "rebuild");
+        sample.assertIntact();
+    }
+
+    @Test
+    void renamingFileBack() throws IOException {
+        Path segment = sample.files(".seg").get(0);
+        Path renamed = Files.move(segment, segment.resolveSibling("00000000000000ff.seg"));
+        sample.refusal();
+        assertContains("Rename the file back: its name starts with 0000000000000001", sample.run(3, "repair"));
+        Files.move(renamed, segment);
+        sample.assertIntact();
+    }
+
+    @Test
+    void movingFileOfAnotherStoreOut() throws IOException {
+        SampleStore other = new SampleStore(directory.resolve("other"));
+        List.of("a", "b", "c", "d").forEach(other::fill);
+        Path foreign = other.files(".seg").get(other.files(".seg").size() - 1);
+        sample.copyIn(foreign);
+        assertContains("Move that file out", sample.refusal());
+        assertContains("move the file out", sample.run(3, "verify"));
+        assertContains("Move that file out", sample.run(3, "repair"));
+        Files.delete(sample.path.resolve(foreign.getFileName()));
+        sample.assertIntact();
+    }
+
+    @Test
+    void restoringWholeBackupNeverOverwritesStore() throws IOException {
+        assertContains(
+                "restore into a new directory",
+                CommandResult.of("restore", backup.path, sample.path).err());
+        Files.delete(sample.path.resolve("MANIFEST"));
+        assertContains("stave repair", sample.run(3, "restore", backup.path.toString()));
+        sample.run(0, "repair");
+        sample.assertIntact();
+
+        SampleStore restored = new SampleStore(directory.resolve("restored"));
+        restored.expected.putAll(backup.expected);
+        restored.run(0, "restore", backup.path.toString());
+        restored.assertIntact();
+    }
+}

@@ -1,0 +1,92 @@
+package io.stave.engine.repair;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.MergePolicy;
+import io.stave.Options;
+import io.stave.Stave;
+import io.stave.engine.Engine;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.io.WritableFile;
+import io.stave.engine.model.Keys;
+import io.stave.engine.model.StoreModel;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Cuts the power at each file operation of a repair. Repeating it must give the same store (I10). */
+class InterruptedRepairTest {
+
+    private static final Options OPTIONS =
+            Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
+
+    /** A store with a damaged record, and with a leftover input that holds the put of a deleted key. */
+    private static SimulatedDirectory damagedStore() throws IOException {
+        SimulatedDirectory disk = new SimulatedDirectory();
+        byte[] input;
+        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+            for (int key = 0; key < 12; key++) {
+                store.put(Keys.key(key), Keys.value(key, 600));
+            }
+            store.delete(Keys.key(0));
+            input = disk.content(SegmentNames.segment(1));
+            store.merge();
+            store.put(Keys.key(5), Keys.value(50, 600));
+        }
+        disk = disk.afterCrash(CrashState.everything());
+        try (WritableFile leftover = disk.create(SegmentNames.segment(1))) {
+            leftover.write(ByteBuffer.wrap(input), 0);
+        }
+        List<ListedSegment> listed = ManifestFile.read(disk).segments();
+        String newest =
+                SegmentNames.segment(Collections.max(listed, Comparator.comparingLong(ListedSegment::maxSequence))
+                        .id());
+        byte[] content = disk.content(newest);
+        content[300] ^= 1;
+        disk.damage(newest, content);
+        return disk;
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"MERGED", "MANIFEST", "MANIFEST MERGED"})
+    void repairCanBeRepeatedAfterPowerLoss(String lostFiles) throws IOException {
+        SimulatedDirectory damaged = damagedStore();
+        for (String name : lostFiles.split(" ")) {
+            assertTrue(damaged.delete(name));
+        }
+        boolean finished = false;
+        for (int operation = 0; !finished; operation++) {
+            SimulatedDirectory disk = damaged.afterCrash(CrashState.everything());
+            disk.dieAt(operation);
+            try {
+                SimulatedRepair.run(disk, new SimulatedDirectory());
+                finished = true;
+            } catch (IOException | UncheckedIOException e) {
+                assertTrue(disk.isDead(), e::toString);
+            }
+            for (CrashState state :
+                    List.of(CrashState.syncedOnly(), CrashState.everything(), CrashState.random(operation))) {
+                SimulatedDirectory again = disk.afterCrash(state);
+                SimulatedRepair.run(again, new SimulatedDirectory());
+                assertTrue(Repair.plan(again).isEmpty());
+                try (Stave store = Engine.open(again, OPTIONS, true)) {
+                    assertEquals(
+                            Set.of(1, 2, 3, 4, 6, 7, 8, 9, 10, 11),
+                            StoreModel.contents(store).keySet(),
+                            operation + ", " + state);
+                }
+            }
+        }
+    }
+}

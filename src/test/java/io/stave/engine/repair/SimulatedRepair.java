@@ -1,0 +1,19 @@
+package io.stave.engine.repair;
+
+import io.stave.engine.io.StoreDirectory;
+import java.io.IOException;
+
+/** Runs the steps of {@link Repair#run} on simulated directories. */
+public final class SimulatedRepair {
+
+    private SimulatedRepair() {}
+
+    public static RepairPlan run(StoreDirectory store, StoreDirectory quarantine) throws IOException {
+        RepairPlan plan = RepairInspection.plan(store);
+        if (plan.changesSegments()) {
+            Repair.replaceSegments(store, quarantine, plan);
+        }
+        Repair.replaceHints(store, plan);
+        return plan;
+    }
+}
