@@ -27,7 +27,7 @@ final class RestartBench {
             new Row("killedPut", "first durable put after SIGKILL"),
             new Row("coldGet", "first get, cold page cache"),
             new Row("earlyGets", "gets per second in the first 2 s"),
-            new Row("fullSpeed", "full speed after"),
+            new Row("fullSpeed", "index loaded, without traffic"),
             new Row("steadyGets", "gets per second then"),
             new Row("load", "load in batches"),
             new Row("closeAfterLoad", "close after the load"),

@@ -31,7 +31,7 @@ record Metric(Workload work, WriteMethod way, String figure, String label, Unit 
 
     private static final Set<String> HEADLINE_RATES = Set.of(
             "load",
-            "load-recycled",
+            
             "overwrite",
             "get-1",
             "get-2",
@@ -113,7 +113,10 @@ record Metric(Workload work, WriteMethod way, String figure, String label, Unit 
         return new Metric(work, way, figure, label, unit, kind);
     }
 
-    String title() {
+    String title() { return workload() + (label.isEmpty() ? "" : ": " + label); }
+
+/** The part of the title that all rows of this workload and write method share. */
+String workload() {
         boolean bulk = work.name().startsWith(Workloads.LOAD) || work.name().equals(Workloads.OVERWRITE);
         String method =
                 switch (way) {
@@ -121,6 +124,6 @@ record Metric(Workload work, WriteMethod way, String figure, String label, Unit 
                     case BATCH -> ", batches of " + Text.count(WriteMethod.BATCH_RECORDS);
                     case ASYNC -> ", asynchronous puts";
                 };
-        return work.title() + (bulk ? method : "") + (label.isEmpty() ? "" : ": " + label);
+        return work.title() + (bulk ? method : "");
     }
 }

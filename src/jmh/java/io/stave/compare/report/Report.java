@@ -12,6 +12,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -101,15 +103,19 @@ public final class Report {
                 + PageText.commands();
     }
 
-    /** One point per store that beats Stave in a headline metric, at any size. */
+    /** One point per store that beats Stave in any metric, at any size. */
     private List<String> losses() {
         List<String> points = new ArrayList<>();
         for (String peer : run.peers().keySet()) {
             for (Comparison comparison : comparisons) {
-                List<String> titles = Metric.ALL.stream()
-                        .filter(metric -> metric.kind() == Kind.HEADLINE && comparison.loses(metric, peer, CLEARLY))
-                        .map(metric -> "*" + metric.title() + "*")
-                        .toList();
+                Map<String, String> labels = new LinkedHashMap<>();
+for (Metric metric : Metric.ALL) {
+if (comparison.loses(metric, peer, CLEARLY)) {
+String label = metric.unit() == Unit.RATE ? "throughput" : metric.label();
+labels.merge(metric.workload(), label, (first, next) -> first + ", " + next);
+}}
+List<String> titles = new ArrayList<>();
+labels.forEach((work, label) -> titles.add("*" + work + "*" + (label.isEmpty() ? "" : " (" + label + ")")));
                 if (!titles.isEmpty()) {
                     points.add(
                             main.name(peer) + ", with " + comparison.size() + ": " + String.join("; ", titles) + ".");

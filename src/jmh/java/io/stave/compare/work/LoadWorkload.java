@@ -16,7 +16,7 @@ final class LoadWorkload implements Workload {
         RANDOM(Workloads.LOAD, "Load"),
         SORTED("load-sorted", "Load in key order"),
         /** Includes JIT compilation, and excludes the cost of getting memory from a hypervisor; see {@link Ballast}. */
-        RECYCLED(Workloads.LOAD_RECYCLED, "Load without warm-up into recycled memory");
+        RECYCLED(Workloads.LOAD_RECYCLED, "Load in a cold JVM");
 
         private final String workload;
         private final String title;

@@ -48,7 +48,7 @@ class ReportTest {
                 "PROCESS_CRASH");
         assertTrue(page.contains("| Load, single puts | 700/s (600–900) | 100/s, 7.0× |  |"), page);
         assertTrue(page.contains("| Get, 1 thread | 100/s | failed | **200/s, 0.50×** |"), page);
-        assertTrue(page.contains("- lmdb, with 1,000 keys and 1,024-byte values: *Get, 1 thread*."), page);
+        assertTrue(page.contains("- lmdb, with 1,000 keys and 1,024-byte values: *Get, 1 thread* (throughput)."), page);
         assertTrue(page.contains("rocksdb-tuned, get-1, 1,024-byte values, round 1: failed, broke"), page);
         assertEquals(page.indexOf("700/s"), page.lastIndexOf("700/s"), page);
     }
@@ -75,12 +75,26 @@ class ReportTest {
     }
 
     @Test
+void backlogIsNotReportedAsALatency() throws IOException {
+String page = page(List.of(median("stave", 50), median("lmdb", 2e6)), "PROCESS_CRASH");
+assertTrue(page.contains("get median | 50.0 µs | rate not sustained |"), page);
+page = page(List.of(median("stave", 2e6), median("lmdb", 50)), "PROCESS_CRASH");
+assertTrue(page.contains("get median | rate not sustained | **50.0 µs** |"), page);
+}
+
+@Test
+void lossesOutsideTheSummaryTableAreListed() throws IOException {
+String page = page(List.of(median("stave", 100), median("lmdb", 50)), "PROCESS_CRASH");
+assertTrue(page.contains("gets/s* (get median)."), page);
+}
+
+@Test
     void onlyThePerformanceSectionOfTheReadmeIsReplaced() throws IOException {
         Path readme = Files.writeString(root.resolve("README.md"), "# A\n\n## Performance\n\nstale\n\n## B\n\nkept\n");
         page(List.of(measured("load", "stave", 300), measured("load", "rocksdb-tuned", 100)), "PROCESS_CRASH");
         String text = Files.readString(readme);
         assertTrue(text.startsWith("# A\n\n## Performance\n\n![") && text.endsWith("\n\n## B\n\nkept\n"), text);
-        assertTrue(text.contains("3.0× for loads") && !text.contains("stale"), text);
+        assertTrue(text.replace('\n', ' ').contains("3.0× for unsynced loads") && !text.contains("stale"), text);
     }
 
     @Test
@@ -119,7 +133,11 @@ class ReportTest {
         return new Measurement(round, work, peer, way, 1_000, 1024, Status.OK, "", 1, Map.of("opsPerSecond", rate));
     }
 
-    private static Measurement latency(String peer, double micros) {
+    private static Measurement median(String peer, double micros) {
+return new Measurement(0, "latency", peer, "PUT", 1_000, 1024, Status.OK, "", 1, Map.of("getP50Micros", micros));
+}
+
+private static Measurement latency(String peer, double micros) {
         return new Measurement(
                 0, "latency", peer, "PUT", 1_000, 1024, Status.OK, "", 1, Map.of("putP99Micros", micros));
     }
