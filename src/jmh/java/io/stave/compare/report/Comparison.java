@@ -23,9 +23,9 @@ import java.util.stream.Stream;
 /** The results of all stores for one key count and value length. */
 record Comparison(Run run, Cells cells, long keys, int valueBytes) {
     /** At a fixed rate, a median latency of hundreds of intervals is time spent in a backlog. */
-private static final double BACKLOG_MICROS = 10_000;
+    private static final double BACKLOG_MICROS = 10_000;
 
-/** Returns one comparison per size. The first has the most measurements. */
+    /** Returns one comparison per size. The first has the most measurements. */
     static List<Comparison> of(Run run) {
         Cells cells = new Cells(run);
         record Size(long keys, int valueBytes) {}
@@ -68,23 +68,31 @@ private static final double BACKLOG_MICROS = 10_000;
         if (ours == null || theirs == null || peer.equals(Peers.STAVE) || metric.kind() == Metric.Kind.CONTEXT) {
             return Optional.empty();
         }
-        if (fellBehind(metric, peer) || fellBehind(metric, Peers.STAVE)) { return Optional.empty(); }
-return Optional.of(metric.unit().advantage(ours.median(), theirs.median()))
+        if (fellBehind(metric, peer) || fellBehind(metric, Peers.STAVE)) {
+            return Optional.empty();
+        }
+        return Optional.of(metric.unit().advantage(ours.median(), theirs.median()))
                 .filter(ratio -> ratio > 0 && Double.isFinite(ratio));
     }
 
     /** Whether this is a latency at a fixed rate that the store did not sustain, and so depends on the run's length. */
-private boolean fellBehind(Metric metric, String peer) {
-return metric.work().name().startsWith("latency") && metric.unit() == Unit.MICROS
- && Stream.of("putP50Micros", "getP50Micros").flatMap(figure -> cells.spread(cell(metric), row(metric, peer), figure).stream()).anyMatch(spread -> spread.median() > BACKLOG_MICROS);
-}
+    private boolean fellBehind(Metric metric, String peer) {
+        return metric.work().name().startsWith("latency")
+                && metric.unit() == Unit.MICROS
+                && Stream.of("putP50Micros", "getP50Micros")
+                        .flatMap(figure -> cells.spread(cell(metric), row(metric, peer), figure).stream())
+                        .anyMatch(spread -> spread.median() > BACKLOG_MICROS);
+    }
 
-/** Whether another store's median is better than Stave's by more than a factor, or only it sustains the rate. */
-boolean loses(Metric metric, String peer, double factor) {
-if (peer.equals(LimitPeer.NAME) || peer.startsWith(Peers.STAVE)) { return false; }
-return fellBehind(metric, Peers.STAVE) ? results(metric).containsKey(peer) && !fellBehind(metric, peer)
- : advantage(metric, peer).filter(ratio -> ratio * factor < 1).isPresent();
-}
+    /** Whether another store's median is better than Stave's by more than a factor, or only it sustains the rate. */
+    boolean loses(Metric metric, String peer, double factor) {
+        if (peer.equals(LimitPeer.NAME) || peer.startsWith(Peers.STAVE)) {
+            return false;
+        }
+        return fellBehind(metric, Peers.STAVE)
+                ? results(metric).containsKey(peer) && !fellBehind(metric, peer)
+                : advantage(metric, peer).filter(ratio -> ratio * factor < 1).isPresent();
+    }
 
     /** A table with one column per store, without empty rows and columns; empty if there are no results. */
     String table(List<Metric> metrics) {
@@ -119,8 +127,10 @@ return fellBehind(metric, Peers.STAVE) ? results(metric).containsKey(peer) && !f
                     || cells.any(cell(metric), row(metric, peer), Status.TIMEOUT);
             return failed ? "failed" : "";
         }
-        if (fellBehind(metric, peer)) { return "rate not sustained"; }
-String text = metric.unit().text(spread)
+        if (fellBehind(metric, peer)) {
+            return "rate not sustained";
+        }
+        String text = metric.unit().text(spread)
                 + advantage(metric, peer).map(ratio -> ", " + Text.times(ratio)).orElse("");
         return loses(metric, peer, 1) ? "**" + text + "**" : text;
     }

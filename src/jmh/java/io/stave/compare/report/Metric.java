@@ -29,17 +29,8 @@ record Metric(Workload work, WriteMethod way, String figure, String label, Unit 
         CONTEXT
     }
 
-    private static final Set<String> HEADLINE_RATES = Set.of(
-            "load",
-            
-            "overwrite",
-            "get-1",
-            "get-2",
-            "ycsb-a",
-            "ycsb-b",
-            "durable-1",
-            "durable-16",
-            "durable-64");
+    private static final Set<String> HEADLINE_RATES =
+            Set.of("load", "overwrite", "get-1", "get-2", "ycsb-a", "ycsb-b", "durable-1", "durable-16", "durable-64");
 
     /** The order of the tables, by prefix of the workload's name. */
     private static final List<String> GROUPS =
@@ -113,10 +104,12 @@ record Metric(Workload work, WriteMethod way, String figure, String label, Unit 
         return new Metric(work, way, figure, label, unit, kind);
     }
 
-    String title() { return workload() + (label.isEmpty() ? "" : ": " + label); }
+    String title() {
+        return workload() + (label.isEmpty() ? "" : ": " + label);
+    }
 
-/** The part of the title that all rows of this workload and write method share. */
-String workload() {
+    /** The part of the title that all rows of this workload and write method share. */
+    String workload() {
         boolean bulk = work.name().startsWith(Workloads.LOAD) || work.name().equals(Workloads.OVERWRITE);
         String method =
                 switch (way) {

@@ -35,7 +35,7 @@ final class PageText {
                     "**Load in a cold JVM.** The same without a warm-up, so it includes JIT compilation."
                             + " A cached file of 1.6 times the data is truncated in 16 steps during the load, which is"
                             + " timed too. The store thus gets memory that the hypervisor has not taken back."
-+ " The *machine limit* writes the same bytes sequentially, without a store."),
+                            + " The *machine limit* writes the same bytes sequentially, without a store."),
             Map.entry(
                     "overwrite",
                     "**Overwrite.** One thread overwrites random keys until it has written twice the data, with"
@@ -94,24 +94,31 @@ final class PageText {
     static String readme(Comparison main, String chart, String page) {
         List<String> ratios = new ArrayList<>();
         for (Map.Entry<String, String> work : List.of(
-                Map.entry("load", "unsynced loads"), Map.entry("overwrite", "unsynced overwrites"), Map.entry("get-1", "gets"), Map.entry("durable-1", "durable puts"))) {
+                Map.entry("load", "unsynced loads"),
+                Map.entry("overwrite", "unsynced overwrites"),
+                Map.entry("get-1", "gets"),
+                Map.entry("durable-1", "durable puts"))) {
             main.advantage(Metric.named(work.getKey(), Results.RATE), ROCKSDB)
                     .ifPresent(ratio -> ratios.add(Text.times(ratio) + " for " + work.getValue()));
         }
         String lead = ratios.isEmpty()
                 ? ""
-                : "With " + main.size() + " in the page cache, on " + fact(main.run(), "CPUs") + " CPUs, one thread's throughput relative to tuned RocksDB is "
-+ String.join(", ", ratios).replaceFirst(", ([^,]*)$", " and $1") + ". "
-+ main.advantage(Metric.named("durable-64", Results.RATE), ROCKSDB).map(ratio -> "With 64 threads, durable puts reach " + Text.times(ratio) + ". ").orElse("");
+                : "With " + main.size() + " in the page cache, on " + fact(main.run(), "CPUs")
+                        + " CPUs, one thread's throughput relative to tuned RocksDB is "
+                        + String.join(", ", ratios).replaceFirst(", ([^,]*)$", " and $1") + ". "
+                        + main.advantage(Metric.named("durable-64", Results.RATE), ROCKSDB)
+                                .map(ratio -> "With 64 threads, durable puts reach " + Text.times(ratio) + ". ")
+                                .orElse("");
         return image(chart)
                 + paragraph(lead + "[PERFORMANCE.md](" + page
                         + ") has latencies, disk use, and the workloads in which other stores win.");
     }
 
     static String links() {
-        return paragraph("Only durable puts fsync. [RESULTS.md](performance/RESULTS.md) has the other results and the method."
-+ " [Servers](performance/SERVERS.md), [restarts](performance/RESTART.md) and [compression]"
-+ "(performance/DECISIONS.md#compression) are measured separately.");
+        return paragraph(
+                "Only durable puts fsync. [RESULTS.md](performance/RESULTS.md) has the other results and the method."
+                        + " [Servers](performance/SERVERS.md), [restarts](performance/RESTART.md) and [compression]"
+                        + "(performance/DECISIONS.md#compression) are measured separately.");
     }
 
     static String losses(List<String> points) {
@@ -123,17 +130,19 @@ final class PageText {
                         "Chronicle Map overwrites in place, must be sized in advance, and neither fsyncs nor verifies"
                                 + " a checksum on a get. Stave appends, and merges (compacts) the garbage later, which costs disk"
                                 + " space, writes and CPU time. Its overhead per record matters most for small values.")
-+ paragraph("In the separate measurements, LMDB has faster [ordered reads](performance/DECISIONS.md#ordered-reads),"
-+ " RocksDB compresses better, and both serve sooner after most kinds of restart.");
+                + paragraph(
+                        "In the separate measurements, LMDB has faster [ordered reads](performance/DECISIONS.md#ordered-reads),"
+                                + " RocksDB compresses better, and both serve sooner after most kinds of restart.");
     }
 
     static String limits() {
         return "## Limits\n\n"
-                + paragraph("Compare results only within a run. The machine is virtual: its slow system calls (0.9 µs) and page"
-+ " faults (9 to 13 µs) favor Stave, which needs few of either. It also returns free memory to its host,"
-+ " so loads vary between runs by up to a factor of three, overwrites by 40% and gets by 20%."
-+ " Background threads share the CPUs with the workload, and all data fits in the page cache."
-+ " These benchmarks do not cover slow disks or weeks of operation.");
+                + paragraph(
+                        "Compare results only within a run. The machine is virtual: its slow system calls (0.9 µs) and page"
+                                + " faults (9 to 13 µs) favor Stave, which needs few of either. It also returns free memory to its host,"
+                                + " so loads vary between runs by up to a factor of three, overwrites by 40% and gets by 20%."
+                                + " Background threads share the CPUs with the workload, and all data fits in the page cache."
+                                + " These benchmarks do not cover slow disks or weeks of operation.");
     }
 
     static String commands() {
@@ -152,7 +161,7 @@ final class PageText {
     static String details(Run run) {
         return "# Results\n\n"
                 + paragraph("More results from commit " + fact(run, "commit") + ", in the notation of"
-+ " [PERFORMANCE.md](../PERFORMANCE.md). Other stores call a merge a compaction.");
+                        + " [PERFORMANCE.md](../PERFORMANCE.md). Other stores call a merge a compaction.");
     }
 
     static String method(Run run) {
@@ -182,10 +191,11 @@ final class PageText {
                     guarantee(peer.forced()),
                     peer.verifiesOnGet() ? "yes" : "no"));
         }
-        text.append('\n').append(paragraph("[results.json](results.json) has every measurement, and the settings of"
-+ " each store with their reasons."));
-Run.PeerFacts baseline = run.peers().get(ROCKSDB);
-return text + (baseline == null ? "" : "### " + baseline.title() + "\n\n" + list(baseline.settings()));
+        text.append('\n')
+                .append(paragraph("[results.json](results.json) has every measurement, and the settings of"
+                        + " each store with their reasons."));
+        Run.PeerFacts baseline = run.peers().get(ROCKSDB);
+        return text + (baseline == null ? "" : "### " + baseline.title() + "\n\n" + list(baseline.settings()));
     }
 
     static String list(List<String> points) {

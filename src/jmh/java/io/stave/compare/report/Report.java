@@ -11,10 +11,10 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.List;
 import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -109,13 +109,15 @@ public final class Report {
         for (String peer : run.peers().keySet()) {
             for (Comparison comparison : comparisons) {
                 Map<String, String> labels = new LinkedHashMap<>();
-for (Metric metric : Metric.ALL) {
-if (comparison.loses(metric, peer, CLEARLY)) {
-String label = metric.unit() == Unit.RATE ? "throughput" : metric.label();
-labels.merge(metric.workload(), label, (first, next) -> first + ", " + next);
-}}
-List<String> titles = new ArrayList<>();
-labels.forEach((work, label) -> titles.add("*" + work + "*" + (label.isEmpty() ? "" : " (" + label + ")")));
+                for (Metric metric : Metric.ALL) {
+                    if (comparison.loses(metric, peer, CLEARLY)) {
+                        String label = metric.unit() == Unit.RATE ? "throughput" : metric.label();
+                        labels.merge(metric.workload(), label, (first, next) -> first + ", " + next);
+                    }
+                }
+                List<String> titles = new ArrayList<>();
+                labels.forEach(
+                        (work, label) -> titles.add("*" + work + "*" + (label.isEmpty() ? "" : " (" + label + ")")));
                 if (!titles.isEmpty()) {
                     points.add(
                             main.name(peer) + ", with " + comparison.size() + ": " + String.join("; ", titles) + ".");

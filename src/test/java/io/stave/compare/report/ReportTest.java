@@ -75,20 +75,20 @@ class ReportTest {
     }
 
     @Test
-void backlogIsNotReportedAsALatency() throws IOException {
-String page = page(List.of(median("stave", 50), median("lmdb", 2e6)), "PROCESS_CRASH");
-assertTrue(page.contains("get median | 50.0 µs | rate not sustained |"), page);
-page = page(List.of(median("stave", 2e6), median("lmdb", 50)), "PROCESS_CRASH");
-assertTrue(page.contains("get median | rate not sustained | **50.0 µs** |"), page);
-}
+    void backlogIsNotReportedAsALatency() throws IOException {
+        String page = page(List.of(median("stave", 50), median("lmdb", 2e6)), "PROCESS_CRASH");
+        assertTrue(page.contains("get median | 50.0 µs | rate not sustained |"), page);
+        page = page(List.of(median("stave", 2e6), median("lmdb", 50)), "PROCESS_CRASH");
+        assertTrue(page.contains("get median | rate not sustained | **50.0 µs** |"), page);
+    }
 
-@Test
-void lossesOutsideTheSummaryTableAreListed() throws IOException {
-String page = page(List.of(median("stave", 100), median("lmdb", 50)), "PROCESS_CRASH");
-assertTrue(page.contains("gets/s* (get median)."), page);
-}
+    @Test
+    void lossesOutsideTheSummaryTableAreListed() throws IOException {
+        String page = page(List.of(median("stave", 100), median("lmdb", 50)), "PROCESS_CRASH");
+        assertTrue(page.contains("gets/s* (get median)."), page);
+    }
 
-@Test
+    @Test
     void onlyThePerformanceSectionOfTheReadmeIsReplaced() throws IOException {
         Path readme = Files.writeString(root.resolve("README.md"), "# A\n\n## Performance\n\nstale\n\n## B\n\nkept\n");
         page(List.of(measured("load", "stave", 300), measured("load", "rocksdb-tuned", 100)), "PROCESS_CRASH");
@@ -134,10 +134,11 @@ assertTrue(page.contains("gets/s* (get median)."), page);
     }
 
     private static Measurement median(String peer, double micros) {
-return new Measurement(0, "latency", peer, "PUT", 1_000, 1024, Status.OK, "", 1, Map.of("getP50Micros", micros));
-}
+        return new Measurement(
+                0, "latency", peer, "PUT", 1_000, 1024, Status.OK, "", 1, Map.of("getP50Micros", micros));
+    }
 
-private static Measurement latency(String peer, double micros) {
+    private static Measurement latency(String peer, double micros) {
         return new Measurement(
                 0, "latency", peer, "PUT", 1_000, 1024, Status.OK, "", 1, Map.of("putP99Micros", micros));
     }
