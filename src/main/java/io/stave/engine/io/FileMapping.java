@@ -55,7 +55,8 @@ final class FileMapping implements Mapping {
         }
         long started = System.nanoTime();
         return !load(offset, length)
-                || System.nanoTime() - started <= MAX_CACHED_READ_NANOS + length / MIN_CACHED_BYTES_PER_NANO;
+                || System.nanoTime() - started <= MAX_CACHED_READ_NANOS + length / MIN_CACHED_BYTES_PER_NANO
+                || !DiskReadCounter.hasAdvanced();
     }
 
     @Override
