@@ -1,6 +1,7 @@
 package io.stave;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -66,6 +67,17 @@ public final class KeySpace {
     /** {@return the value of a key in a new array, or null if the key is absent} */
     public byte @Nullable [] get(byte[] key) {
         return store.get(key(key));
+    }
+
+    /**
+     * Returns the values of several keys, like {@link Stave#getAll}.
+     *
+     * @param keys the keys, which may contain duplicates
+     * @return a new list with one value per key, in the same order, and null for absent keys
+     * @since 0.5
+     */
+    public List<byte @Nullable []> getAll(List<byte[]> keys) {
+        return store.getAll(keys.stream().map(this::key).toList());
     }
 
     /** {@return the value of a key with its version and a copy of the key, or null if the key is absent} */

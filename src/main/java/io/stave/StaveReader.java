@@ -28,8 +28,8 @@ public interface StaveReader extends AutoCloseable {
     ByteBuffer get(ByteBuffer key);
 
     /**
-     * Returns the values of several keys. The reads are not atomic as a group: concurrent writes or a refresh may take
-     * effect between them.
+     * Returns the values of several keys. Those that are not in the page cache are read from disk in parallel. The
+     * reads are not atomic as a group: concurrent writes or a refresh may take effect between them.
      *
      * @param keys the keys, which may contain duplicates
      * @return a new list with one value per key, in the same order, and null for absent keys
@@ -41,6 +41,16 @@ public interface StaveReader extends AutoCloseable {
         }
         return values;
     }
+
+    /**
+     * Hints that the calling thread is about to read these keys one by one. If its recent reads missed the page cache,
+     * their records are loaded into it in parallel before this method returns. Blobs are not loaded, and a record that
+     * cannot be read is ignored. {@link #getAll} and range cursors need no such hint.
+     *
+     * @param keys the keys, which need not exist
+     * @since 0.5
+     */
+    default void prefetch(List<byte[]> keys) {}
 
     /** {@return the value of a key with its version and a copy of the key, or null if the key is absent} */
     @Nullable

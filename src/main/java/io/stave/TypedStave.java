@@ -1,5 +1,7 @@
 package io.stave;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.UnaryOperator;
@@ -40,6 +42,21 @@ public final class TypedStave<K, V> {
     /** {@return the value of a key, or null if the key is absent} */
     public @Nullable V get(K key) {
         return decodeValue(space.get(keys.encode(key)));
+    }
+
+    /**
+     * Returns the values of several keys, like {@link Stave#getAll}.
+     *
+     * @param keys the keys, which may contain duplicates
+     * @return a new list with one value per key, in the same order, and null for absent keys
+     * @since 0.5
+     */
+    public List<@Nullable V> getAll(List<? extends K> keys) {
+        List<@Nullable V> found = new ArrayList<>(keys.size());
+        for (byte[] value : space.getAll(keys.stream().map(this.keys::encode).toList())) {
+            found.add(decodeValue(value));
+        }
+        return found;
     }
 
     /**

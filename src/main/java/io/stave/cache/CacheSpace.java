@@ -17,6 +17,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -239,6 +240,11 @@ final class CacheSpace {
                 return null;
             }
         }
+    }
+
+    /** Overlaps the disk reads of entries that are about to be looked up. */
+    void prefetch(Collection<CacheKey> wanted) {
+        store.prefetch(wanted.stream().map(key -> space.key(key.id())).toList());
     }
 
     private @Nullable StoredEntry read(byte[] id) {

@@ -291,7 +291,9 @@ final class JCache<K, V> implements Cache<K, V> {
     public Map<K, V> getAll(Set<? extends K> keys) {
         Map<K, V> found = new HashMap<>();
         Map<K, CacheKey> missed = new LinkedHashMap<>();
-        toCacheKey(keys).forEach((key, stored) -> {
+        Map<K, CacheKey> wanted = toCacheKey(keys);
+        space.prefetch(wanted.values());
+        wanted.forEach((key, stored) -> {
             V value = read(stored);
             if (value == null) {
                 missed.put(key, stored);

@@ -12,9 +12,13 @@ import io.stave.engine.range.RangeSource;
 import io.stave.engine.range.SortedKeys;
 import io.stave.engine.range.StoreRange;
 import io.stave.engine.range.Timeline;
+import io.stave.engine.read.Extent;
 import io.stave.engine.read.PointReads;
+import io.stave.engine.read.ReadAhead;
 import io.stave.engine.read.ReadPath;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,35 +28,78 @@ import org.jspecify.annotations.Nullable;
 abstract class AbstractStoreReader implements StaveReader {
 
     private final PointReads reads;
+    private final ReadAhead ahead;
     private final EventDispatcher events;
     private final LiveKeys keys;
 
     AbstractStoreReader(ReadPath reads, EventDispatcher events, Timeline timeline) {
         this.reads = reads.points();
+        this.ahead = reads.ahead();
         this.events = events;
         this.keys = new LiveKeys(reads, events, timeline);
     }
 
     @Override
     public final byte @Nullable [] get(byte[] key) {
-        return get(KeyBytes.of(key));
+        return get(KeyBytes.of(key), null);
     }
 
     @Override
     public final @Nullable ByteBuffer get(ByteBuffer key) {
-        byte[] value = get(KeyBytes.of(key));
+        byte[] value = get(KeyBytes.of(key), null);
         return value == null ? null : ByteBuffer.wrap(value);
     }
 
-    private byte @Nullable [] get(KeyBytes key) {
+    private byte @Nullable [] get(KeyBytes key, @Nullable Extent extent) {
         Object jfrEvent = events.beginOperation();
         if (jfrEvent == null) {
-            return reads.get(key);
+            return reads.get(key, extent);
         }
         try {
-            return reads.get(key);
+            return reads.get(key, extent);
         } finally {
             events.ended(jfrEvent, "get");
+        }
+    }
+
+    @Override
+    public final List<byte @Nullable []> getAll(List<byte[]> wanted) {
+        List<byte[]> all = validated(wanted);
+        List<byte @Nullable []> values = new ArrayList<>(all.size());
+        while (values.size() < all.size()) {
+            if (ahead.isWorthwhile()) {
+                for (Extent extent : fetch(all, values.size(), "getAll")) {
+                    values.add(get(KeyBytes.of(all.get(values.size())), extent));
+                }
+            } else {
+                values.add(get(all.get(values.size())));
+            }
+        }
+        return values;
+    }
+
+    @Override
+    public final void prefetch(List<byte[]> wanted) {
+        List<byte[]> all = validated(wanted);
+        keys.ensureOpen();
+        for (int done = 0; done < all.size() && ahead.isWorthwhile(); ) {
+            done += fetch(all, done, "prefetch").size();
+        }
+    }
+
+    /** Returns a copy, since the caller's list may not support random access. */
+    private static List<byte[]> validated(List<byte[]> wanted) {
+        List<byte[]> all = new ArrayList<>(wanted);
+        all.forEach(KeyBytes::of);
+        return all;
+    }
+
+    private List<@Nullable Extent> fetch(List<byte[]> all, int from, String operation) {
+        Object begun = events.beginOperation();
+        try {
+            return ahead.fetch(all.subList(from, all.size()));
+        } finally {
+            events.ended(begun, operation);
         }
     }
 

@@ -4,6 +4,8 @@ import io.stave.CorruptionException;
 import io.stave.Entry;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.read.Extent;
+import io.stave.engine.read.ReadAhead;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
@@ -93,8 +95,13 @@ public final class LiveKeys implements RangeSource {
     }
 
     @Override
-    public @Nullable Entry entry(MergedKeys keys) {
-        Entry entry = reads.points().getEntry(KeyBytes.of(keys.key()));
+    public ReadAhead readAhead() {
+        return reads.ahead();
+    }
+
+    @Override
+    public @Nullable Entry entry(MergedKeys keys, @Nullable Extent ahead) {
+        Entry entry = reads.points().getEntry(KeyBytes.of(keys.key()), ahead);
         if (entry == null) {
             reads.points().forgetMiss();
         }

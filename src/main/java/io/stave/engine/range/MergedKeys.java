@@ -2,8 +2,12 @@ package io.stave.engine.range;
 
 import io.stave.engine.range.DeadRanges.Span;
 import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A k-way merge of sorted runs. Returns each key once, with its latest record, unless a {@link DeadKeyFilter} finds it
@@ -11,14 +15,23 @@ import java.util.Collection;
  */
 public final class MergedKeys {
 
-    private static final byte[] NONE = {};
+    @SuppressWarnings("ArrayRecordComponent") // never compared or hashed
+    private record Position(
+            byte[] key, int segment, int offset, int length, long sequence, boolean tombstone, long expiry) {}
 
     private final Bounds bounds;
     private final DeadKeyFilter filter;
     private final KeyRun[] heap;
     private int size;
 
-    private byte[] key = NONE;
+    private Position current = new Position(new byte[0], 0, 0, 0, 0, false, 0);
+
+    /** The positions after the current one that {@link #peek} has found, and the failure that follows them, if any. */
+    private final ArrayDeque<Position> peeked = new ArrayDeque<>(0);
+
+    private @Nullable Exception deferred;
+
+    // The latest record of the key that is being merged.
     private int segment;
     private int offset;
     private int length;
@@ -43,6 +56,52 @@ public final class MergedKeys {
 
     /** Advances to the next possibly live key, or returns false at the end of the bounds. */
     boolean next() throws IOException {
+        Position next = peeked.poll();
+        if (next == null) {
+            throwDeferred();
+            next = merge();
+        }
+        if (next == null) {
+            return false;
+        }
+        current = next;
+        return true;
+    }
+
+    /**
+     * Returns the current key and those that follow, about {@code count} in all. A failure ends the list early, and is
+     * thrown when {@link #next} reaches it.
+     */
+    List<byte[]> peek(int count) {
+        try {
+            while (deferred == null && peeked.size() < count - 1) {
+                Position next = merge();
+                if (next == null) {
+                    break;
+                }
+                peeked.add(next);
+            }
+        } catch (IOException | RuntimeException e) {
+            deferred = e;
+        }
+        List<byte[]> keys = new ArrayList<>(count);
+        keys.add(current.key);
+        peeked.forEach(position -> keys.add(position.key));
+        return keys;
+    }
+
+    private void throwDeferred() throws IOException {
+        Exception failure = deferred;
+        deferred = null;
+        if (failure instanceof IOException e) {
+            throw e;
+        }
+        if (failure instanceof RuntimeException e) {
+            throw e;
+        }
+    }
+
+    private @Nullable Position merge() throws IOException {
         while (size > 0) {
             KeyRun top = heap[0];
             byte[] reached = Arrays.copyOfRange(top.bytes(), top.keyAt, top.keyAt + top.keyLength);
@@ -67,11 +126,11 @@ public final class MergedKeys {
                 filter.onlyNewerFrom(reached, oldestRemaining(), heap.length);
             }
             filter.endStretch(reached);
-            key = reached.clone(); // the filter keeps the original, and callers may change theirs
-            return true;
+            // The filter keeps the original key, and callers may change theirs.
+            return new Position(reached.clone(), segment, offset, length, sequence, tombstone, expiry);
         }
         filter.endStretch(null);
-        return false;
+        return null;
     }
 
     /** Advances all runs past a key and keeps its latest record. Returns the number of records consumed. */
@@ -142,33 +201,33 @@ public final class MergedKeys {
 
     /** The current key, in a fresh array. */
     public byte[] key() {
-        return key;
+        return current.key;
     }
 
     /** The handle of the segment that holds the key's latest record. */
     public int segment() {
-        return segment;
+        return current.segment;
     }
 
     /** The offset of that record in the segment. */
     public int offset() {
-        return offset;
+        return current.offset;
     }
 
     public int length() {
-        return length;
+        return current.length;
     }
 
     public long sequence() {
-        return sequence;
+        return current.sequence;
     }
 
     public boolean tombstone() {
-        return tombstone;
+        return current.tombstone;
     }
 
     /** The record's expiry in epoch milliseconds, or {@link io.stave.engine.format.segment.RecordFormat#NO_EXPIRY}. */
     public long expiry() {
-        return expiry;
+        return current.expiry;
     }
 }

@@ -1,6 +1,8 @@
 package io.stave.engine.range;
 
 import io.stave.Entry;
+import io.stave.engine.read.Extent;
+import io.stave.engine.read.ReadAhead;
 import java.io.IOException;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -23,9 +25,11 @@ public interface RangeSource {
     /** Whether the current key of {@code keys} exists. */
     boolean contains(MergedKeys keys) throws IOException;
 
-    /** Returns the entry of the current key, or null if it is absent. */
+    /** Returns the entry of the current key, or null if it is absent. {@code ahead} may hold its record. */
     @Nullable
-    Entry entry(MergedKeys keys) throws IOException;
+    Entry entry(MergedKeys keys, @Nullable Extent ahead) throws IOException;
+
+    ReadAhead readAhead();
 
     /** Releases the cursor's resources. */
     void close();

@@ -45,6 +45,7 @@ public final class StoreRange implements Range {
     @Override
     public Cursor<Entry> entries() {
         RangeSource source = sources.get();
-        return new RangeCursor<>(source, bounds, source::entry);
+        CursorReadAhead ahead = new CursorReadAhead(source.readAhead());
+        return new RangeCursor<>(source, bounds, keys -> source.entry(keys, ahead.advance(keys)));
     }
 }

@@ -86,18 +86,23 @@ public final class PointReads {
         Scratch scratch = scratchFor(key);
         if (scratch.measured()) {
             long started = System.nanoTime();
-            byte[] value = get(key, scratch);
+            byte[] value = get(key, scratch, null);
             latency.add(System.nanoTime() - started);
             return value;
         }
-        return get(key, scratch);
+        return get(key, scratch, null);
     }
 
-    private byte @Nullable [] get(KeyBytes key, Scratch scratch) {
+    /** A get that takes the record from {@code ahead} if it is there. */
+    public byte @Nullable [] get(KeyBytes key, @Nullable Extent ahead) {
+        return ahead == null ? get(key) : get(key, scratchFor(key), ahead);
+    }
+
+    private byte @Nullable [] get(KeyBytes key, Scratch scratch, @Nullable Extent ahead) {
         BlobFile blob;
         int slot = epoch.enter();
         try {
-            byte[] value = recordValue(key, scratch);
+            byte[] value = recordValue(key, scratch, ahead);
             if (value == null || !isBlob(scratch.location)) {
                 return value;
             }
@@ -116,7 +121,7 @@ public final class PointReads {
     private @Nullable Found<byte[]> find(KeyBytes key, Scratch scratch) {
         int slot = epoch.enter();
         try {
-            byte[] value = recordValue(key, scratch);
+            byte[] value = recordValue(key, scratch, null);
             return value == null ? null : new Found<>(value, isBlob(scratch.location) ? blobs.open(value) : null);
         } catch (CorruptionException e) {
             throw events.corruption(e);
@@ -126,9 +131,9 @@ public final class PointReads {
     }
 
     /** Returns the value or blob reference in a key's record, or null. The caller is inside the epoch. */
-    private byte @Nullable [] recordValue(KeyBytes key, Scratch scratch) {
+    private byte @Nullable [] recordValue(KeyBytes key, Scratch scratch, @Nullable Extent ahead) {
         for (Segment segment = locate(scratch, key); segment != null; segment = locate(scratch, key)) {
-            byte[] value = value(scratch, segment, key);
+            byte[] value = value(scratch, segment, key, ahead);
             if (!expired(scratch)) {
                 return value;
             }
@@ -183,8 +188,13 @@ public final class PointReads {
 
     @Nullable
     public Entry getEntry(KeyBytes key) {
+        return getEntry(key, null);
+    }
+
+    @Nullable
+    public Entry getEntry(KeyBytes key, @Nullable Extent ahead) {
         Scratch scratch = scratchFor(key);
-        byte[] value = get(key, scratch);
+        byte[] value = get(key, scratch, ahead);
         if (value == null) {
             return null;
         }
@@ -372,9 +382,11 @@ public final class PointReads {
         return true;
     }
 
-    private byte[] value(Scratch scratch, Segment segment, KeyBytes key) {
+    private byte[] value(Scratch scratch, Segment segment, KeyBytes key, @Nullable Extent ahead) {
         Location at = scratch.location;
-        byte[] fetched = fetch(segment, at.offset, at.length);
+        byte[] fetched = ahead != null && ahead.contains(segment.mapping(), at.offset, at.length)
+                ? ahead.record(at.offset, at.length)
+                : fetch(segment, at.offset, at.length);
         return scratch.reader.value(segment, at.offset, at.length, fetched, key.array(), key.offset(), key.length());
     }
 

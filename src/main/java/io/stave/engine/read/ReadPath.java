@@ -34,6 +34,7 @@ public final class ReadPath {
     private final ReaderEpoch epoch;
     private final ColdReads cold = new ColdReads();
     private final PointReads points;
+    private final ReadAhead ahead;
     private volatile View view;
     private volatile boolean closed;
 
@@ -76,10 +77,15 @@ public final class ReadPath {
         this.epoch = store.epoch();
         this.view = new View(null, store.keydir(), store.segments());
         this.points = new PointReads(this, store, cold, counters, latency);
+        this.ahead = new ReadAhead(this, epoch, cold);
     }
 
     public PointReads points() {
         return points;
+    }
+
+    public ReadAhead ahead() {
+        return ahead;
     }
 
     /** Returns the current view, or throws if the store is closed. The caller is inside the epoch. */

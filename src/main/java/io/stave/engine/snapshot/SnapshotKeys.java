@@ -12,6 +12,8 @@ import io.stave.engine.range.MergedKeys;
 import io.stave.engine.range.RangeSource;
 import io.stave.engine.range.SortedKeys.Part;
 import io.stave.engine.range.SortedKeys.View;
+import io.stave.engine.read.Extent;
+import io.stave.engine.read.ReadAhead;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.lang.ref.Reference;
@@ -82,7 +84,13 @@ final class SnapshotKeys implements RangeSource {
     }
 
     @Override
-    public @Nullable Entry entry(MergedKeys keys) throws IOException {
+    public ReadAhead readAhead() {
+        return snapshots.reads().ahead();
+    }
+
+    /** Reads the record again, from the page cache unless the key has changed since the snapshot. */
+    @Override
+    public @Nullable Entry entry(MergedKeys keys, @Nullable Extent ahead) throws IOException {
         return newestWasLive(keys) ? read(keys.segment(), keys.offset(), keys.length()) : published(keys);
     }
 

@@ -164,6 +164,7 @@ abstract class ReplicaReads {
      */
     public Outcome get(ServiceTransaction reads, long now) {
         return read(() -> {
+            prefetch(reads.commands()); // outside the lock, so that writers do not wait for the disk
             batches.readLock().lock();
             try {
                 long later = Math.max(time(), now);
@@ -175,6 +176,14 @@ abstract class ReplicaReads {
                 batches.readLock().unlock();
             }
         });
+    }
+
+    private void prefetch(List<Command> reads) {
+        if (reads.size() > 1) {
+            List<byte[]> keys = new ArrayList<>(reads.size());
+            reads.forEach(read -> keys.add(read.key().stored()));
+            store().prefetch(keys);
+        }
     }
 
     /**

@@ -1,0 +1,37 @@
+package io.stave.engine.range;
+
+import io.stave.engine.read.Extent;
+import io.stave.engine.read.ReadAhead;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Fetches the records that an entry cursor is about to reach. The window grows with the length of the scan, so a short
+ * scan wastes little. Not thread-safe.
+ */
+final class CursorReadAhead {
+
+    /** Up to this many keys, the window doubles. Beyond that, it is a quarter of the keys reached so far. */
+    private static final int MAX_DOUBLED_WINDOW = 32;
+
+    private final ReadAhead reads;
+    private List<@Nullable Extent> window = List.of();
+    private int next;
+    private long reached;
+
+    CursorReadAhead(ReadAhead reads) {
+        this.reads = reads;
+    }
+
+    /** Returns the extent of the current key, if any. After a retry it may be another key's, which the read ignores. */
+    @Nullable
+    Extent advance(MergedKeys keys) {
+        if (next == window.size() && reached > 0 && reads.isWorthwhile()) {
+            long size = Math.max(Math.min(reached + 3, MAX_DOUBLED_WINDOW), reached / 4); // 4, 8, 16, 32, 32, ...
+            window = reads.fetch(keys.peek((int) Math.min(size, ReadAhead.MAX_KEYS)));
+            next = 0;
+        }
+        reached++;
+        return next < window.size() ? window.get(next++) : null;
+    }
+}

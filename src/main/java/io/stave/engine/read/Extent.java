@@ -1,0 +1,61 @@
+package io.stave.engine.read;
+
+import io.stave.engine.io.Mapping;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A range of a segment that {@link ReadAhead} reads with one call: a record, or several that are close together.
+ * Published records never change, so its bytes are valid for any later lookup that leads to the same location.
+ */
+public final class Extent {
+
+    /** A gap of less than a page adds no page to the read. */
+    private static final int MAX_GAP = 4095;
+
+    private final Mapping mapping;
+    private int from;
+    private int to;
+    private byte @Nullable [] bytes;
+
+    Extent(Mapping mapping, int offset, int length) {
+        this.mapping = mapping;
+        this.from = offset;
+        this.to = offset + length;
+    }
+
+    int length() {
+        return to - from;
+    }
+
+    /** Extends this range over a record if that is close enough, and returns whether it was. */
+    boolean tryExtend(Mapping source, int offset, int length) {
+        int start = Math.min(from, offset);
+        int end = Math.max(to, offset + length);
+        if (source != mapping || end - start > Math.min(ColdReads.MAX_COPY, length() + MAX_GAP + length)) {
+            return false;
+        }
+        from = start;
+        to = end;
+        return true;
+    }
+
+    boolean isCold(ColdReads cold) {
+        return cold.isCold(mapping, from, length());
+    }
+
+    void fetch(ColdReads cold) {
+        bytes = cold.fetch(mapping, from, length());
+    }
+
+    boolean contains(Mapping source, int offset, int length) {
+        return source == mapping && offset >= from && length <= to - offset;
+    }
+
+    /** Returns a record within this range, or null if it should be read through the mapping. */
+    byte @Nullable [] record(int offset, int length) {
+        return bytes == null || length == bytes.length
+                ? bytes
+                : Arrays.copyOfRange(bytes, offset - from, offset - from + length);
+    }
+}

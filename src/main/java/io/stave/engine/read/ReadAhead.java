@@ -1,0 +1,90 @@
+package io.stave.engine.read;
+
+import io.stave.StaveException;
+import io.stave.engine.common.KeyBytes;
+import io.stave.engine.io.Mapping;
+import io.stave.engine.keydir.Fingerprint;
+import io.stave.engine.keydir.Location;
+import io.stave.engine.segments.ReaderEpoch;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Locates keys that are about to be read, and fetches their cold records in parallel. Thread-safe.
+ *
+ * <p>This never affects a result. Each key is looked up again when its turn comes, and the fetched bytes are used only
+ * if it still has the same location. Errors, too, are left for that read to report.
+ */
+public final class ReadAhead {
+
+    /** The maximum number of keys per {@link #fetch}. */
+    public static final int MAX_KEYS = 256;
+
+    /** A fetch ends once it spans this many bytes, which limits the heap that an idle cursor holds. */
+    private static final int MAX_BYTES = 1 << 20;
+
+    private final ReadPath path;
+    private final ReaderEpoch epoch;
+    private final ColdReads cold;
+
+    ReadAhead(ReadPath path, ReaderEpoch epoch, ColdReads cold) {
+        this.path = path;
+        this.epoch = epoch;
+        this.cold = cold;
+    }
+
+    /** Whether the calling thread has recently read a cold record. Otherwise, the second lookup is not worth it. */
+    public boolean isWorthwhile() {
+        return cold.recentlyCold();
+    }
+
+    /**
+     * Fetches the records of the first few keys, at least one. No read is in flight on return.
+     *
+     * @return the extent of each of those keys, or null for one that was not found
+     */
+    public List<@Nullable Extent> fetch(List<byte[]> keys) {
+        List<@Nullable Extent> byKey = new ArrayList<>();
+        List<Extent> extents = new ArrayList<>();
+        Location at = new Location();
+        int slot = epoch.enter();
+        try {
+            Extent last = null;
+            int bytes = 0;
+            for (int i = 0; i < Math.min(keys.size(), MAX_KEYS) && bytes < MAX_BYTES; i++) {
+                Mapping mapping = locate(KeyBytes.of(keys.get(i)), at);
+                if (mapping == null) {
+                    byKey.add(null);
+                    continue;
+                }
+                int counted = last == null ? 0 : last.length();
+                if (last == null || !last.tryExtend(mapping, at.offset, at.length)) {
+                    last = new Extent(mapping, at.offset, at.length);
+                    extents.add(last);
+                    counted = 0;
+                }
+                bytes += last.length() - counted;
+                byKey.add(last);
+            }
+            extents.removeIf(extent -> !extent.isCold(cold));
+        } finally {
+            epoch.exit(slot);
+        }
+        // File reads need no epoch, so a slow disk delays neither reclamation nor a close.
+        ParallelReads.run(extents.size(), i -> extents.get(i).fetch(cold));
+        return byKey;
+    }
+
+    private @Nullable Mapping locate(KeyBytes key, Location at) {
+        Fingerprint fingerprint = path.fingerprint(key);
+        try {
+            ReadPath.View view = path.view();
+            return view.find(fingerprint.high, fingerprint.low, key, at)
+                    ? view.segmentOf(at).mapping()
+                    : null;
+        } catch (StaveException e) {
+            return null;
+        }
+    }
+}

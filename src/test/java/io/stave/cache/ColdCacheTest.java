@@ -1,0 +1,43 @@
+package io.stave.cache;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.stave.Options;
+import io.stave.Stave;
+import io.stave.engine.Engine;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.support.GateDirectory;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
+import javax.cache.configuration.MutableConfiguration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ColdCacheTest {
+
+    @Test
+    void getAllOverlapsItsDiskReads(@TempDir Path path) {
+        GateDirectory directory = new GateDirectory(new SimulatedDirectory());
+        directory.resident(false);
+        ClassLoader loader = getClass().getClassLoader();
+        CacheOptions options = CacheOptions.defaults();
+        try (Stave store = Engine.open(directory, Options.defaults(), true);
+                JCacheManager manager =
+                        new JCacheManager(new JCacheProvider(), path.toUri(), loader, new Properties());
+                JCache<String, String> cache = new JCache<>(
+                        manager,
+                        "cold",
+                        new MutableConfiguration<>(),
+                        new CacheSpace(store, "cold", options, loader, true),
+                        options)) {
+            cache.put("a", "1");
+            cache.put("gap", "x".repeat(10_000));
+            cache.put("b", "2");
+            assertEquals("1", cache.get("a"));
+            directory.assertReadsOverlap(
+                    2, () -> assertEquals(Map.of("a", "1", "b", "2"), cache.getAll(Set.of("a", "b", "absent"))));
+        }
+    }
+}
