@@ -76,6 +76,6 @@ public final class CompressionPolicy {
             double expansion = (double) input.compression().uncompressedLength(input.length()) / input.length();
             live += (long) (expansion * input.liveBytes());
         }
-        return chooser.choose(ValueSampler.sample(directory, inputs), Math.min(live, TYPICAL_RATIO * outputLength));
+        return chooser.choose(ValueSampler.sample(directory, inputs), Math.min(live, TYPICAL_RATIO * outputLength), directory);
     }
 }

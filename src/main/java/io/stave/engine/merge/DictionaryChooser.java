@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.compression.ValueCompressor;
 import java.nio.ByteBuffer;
@@ -48,7 +49,7 @@ final class DictionaryChooser {
      *
      * @param outputBytes the expected length of one output before compression
      */
-    Dictionary choose(List<byte[]> samples, long outputBytes) {
+    Dictionary choose(List<byte[]> samples, long outputBytes, StoreDirectory directory) {
         int capacity = (int) Math.min(
                 Dictionary.MAX_LENGTH, Math.min(totalLength(samples) / SAMPLES_DIVISOR, outputBytes / OUTPUT_DIVISOR));
         if (capacity < MIN_CAPACITY || samples.size() < MIN_SAMPLES) {
@@ -61,7 +62,7 @@ final class DictionaryChooser {
         }
         Choice choice = previous;
         if (choice == null || !choice.fits(capacity, test)) {
-            Dictionary trained = Dictionary.train(training, capacity);
+            Dictionary trained = Dictionary.train(training, capacity, directory::allocate);
             double with = measure(trained, test);
             double without = measure(Dictionary.EMPTY, test);
             boolean paysOff = (without - with) * outputBytes > 2.0 * trained.length(); // it is stored twice

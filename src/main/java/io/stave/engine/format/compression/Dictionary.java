@@ -1,5 +1,7 @@
 package io.stave.engine.format.compression;
 
+import java.util.function.LongFunction;
+import io.stave.engine.io.Mapping;
 import io.stave.CompressionUnavailableException;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
@@ -51,9 +53,22 @@ public final class Dictionary {
         return created;
     }
 
-    /** Trains a dictionary of at most {@code capacity} bytes. Returns {@link #EMPTY} if the samples are unsuitable. */
-    public static Dictionary train(List<byte[]> samples, int capacity) {
-        return of(ValueCompressor.train(samples, capacity));
+    /**
+     * Trains a dictionary of at most {@code capacity} bytes. Returns {@link #EMPTY} if the samples are unsuitable.
+     *
+     * @param allocator provides off-heap memory, which is released before this returns
+     */
+    public static Dictionary train(List<byte[]> samples, int capacity, LongFunction<Mapping> allocator) {
+        int[] lengths = samples.stream().mapToInt(sample -> sample.length).toArray();
+        int total = Arrays.stream(lengths).sum();
+        Mapping memory = allocator.apply((long) total + capacity);
+        try {
+            ByteBuffer input = memory.buffer().slice(0, total);
+            samples.forEach(input::put);
+            return of(ValueCompressor.train(input.flip(), lengths, memory.buffer().slice(total, capacity)));
+        } finally {
+            memory.release();
+        }
     }
 
     /**
@@ -63,11 +78,7 @@ public final class Dictionary {
      * @throws CompressionUnavailableException if that fails
      */
     public static void requireLibrary(String reason) {
-        try {
-            ZstdDecompressor.loadLibrary();
-        } catch (LinkageError e) {
-            throw new CompressionUnavailableException(reason, e);
-        }
+        ZstdLibrary.require(reason);
     }
 
     public int length() {

@@ -1,12 +1,11 @@
 package io.stave.engine.format.compression;
 
+import com.github.luben.zstd.EndDirective;
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdCompressCtx;
 import com.github.luben.zstd.ZstdDictCompress;
-import com.github.luben.zstd.ZstdDictTrainer;
 import com.github.luben.zstd.ZstdException;
 import java.nio.ByteBuffer;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +22,7 @@ public final class ValueCompressor implements AutoCloseable {
 
     private static final int LEVEL = 3;
 
+    private final StagingBuffers buffers = StagingBuffers.acquire();
     private final ZstdDictCompress dictionary;
     private final ZstdCompressCtx context;
     private byte[] frame = new byte[0];
@@ -39,13 +39,12 @@ public final class ValueCompressor implements AutoCloseable {
     }
 
     /** Returns the content of a new dictionary, which is empty if zstd rejects the samples. */
-    static byte[] train(List<byte[]> samples, int capacity) {
-        // The trainer uses direct buffers. Training on arrays would pin them and stall the garbage collector.
-        ZstdDictTrainer trainer = new ZstdDictTrainer(
-                samples.stream().mapToInt(sample -> sample.length).sum(), capacity);
-        samples.forEach(trainer::addSample);
+    static byte[] train(ByteBuffer samples, int[] lengths, ByteBuffer output) {
         try {
-            return trainer.trainSamples();
+            long length = Zstd.trainFromBufferDirect(samples, lengths, output);
+            byte[] content = new byte[Zstd.isError(length) ? 0 : (int) length];
+            output.get(0, content);
+            return content;
         } catch (ZstdException e) {
             return new byte[0];
         }
@@ -60,14 +59,41 @@ public final class ValueCompressor implements AutoCloseable {
         if (frame.length < bound) {
             frame = new byte[bound];
         }
-        int length = context.compressByteArray(frame, 0, frame.length, value, 0, value.length);
+        int length = bound <= StagingBuffers.LENGTH ? compressAtOnce(value) : compressAsStream(value);
         // Strictly less, so that even the shortest value saves more than the length that its record adds.
         return length < value.length - value.length / MIN_SAVING_DIVISOR ? ByteBuffer.wrap(frame, 0, length) : null;
+    }
+
+    private int compressAtOnce(byte[] value) {
+        int end = buffers.fill(value, 0, value.length);
+        int length = context.compressDirectByteBuffer(buffers.output, 0, StagingBuffers.LENGTH, buffers.input, 0, end);
+        buffers.output.get(0, frame, 0, length);
+        return length;
+    }
+
+    private int compressAsStream(byte[] value) {
+        context.setPledgedSrcSize(value.length); // bounds the window that readers must allocate
+        int read = buffers.fill(value, 0, value.length);
+        int written = 0;
+        while (true) {
+            boolean last = read == value.length;
+            boolean flushed = context.compressDirectByteBufferStream(
+                    buffers.output.clear(), buffers.input, last ? EndDirective.END : EndDirective.CONTINUE);
+            buffers.output.get(0, frame, written, buffers.output.position());
+            written += buffers.output.position();
+            if (last && flushed) {
+                return written;
+            }
+            if (!buffers.input.hasRemaining()) {
+                read = buffers.fill(value, read, value.length);
+            }
+        }
     }
 
     @Override
     public void close() {
         context.close();
         dictionary.close();
+        buffers.release();
     }
 }

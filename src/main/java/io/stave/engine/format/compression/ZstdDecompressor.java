@@ -3,7 +3,6 @@ package io.stave.engine.format.compression;
 import com.github.luben.zstd.ZstdDecompressCtx;
 import com.github.luben.zstd.ZstdDictDecompress;
 import com.github.luben.zstd.ZstdException;
-import com.github.luben.zstd.util.Native;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.zip.DataFormatException;
 import org.jspecify.annotations.Nullable;
@@ -26,40 +25,76 @@ final class ZstdDecompressor {
     private final ZstdDictDecompress dictionary;
 
     private static final class Context {
+        final StagingBuffers buffers = StagingBuffers.acquire();
         final ZstdDecompressCtx zstd = new ZstdDecompressCtx().setMagicless(true);
 
         /** The dictionary that the native context points to. This reference keeps it from being freed. */
         @Nullable
         ZstdDictDecompress loaded;
+
+        int decompressAtOnce(byte[] source, int from, int to, byte[] target) {
+            int length = buffers.fill(source, from, to) - from;
+            int written = zstd.decompressDirectByteBuffer(buffers.output, 0, target.length, buffers.input, 0, length);
+            buffers.output.get(0, target, 0, written);
+            return written;
+        }
+
+        int decompressAsStream(byte[] source, int from, int to, byte[] target) throws DataFormatException {
+            int read = buffers.fill(source, from, to);
+            int written = 0;
+            for (boolean ended = false; !ended; ) {
+                ended = zstd.decompressDirectByteBufferStream(buffers.output.clear(), buffers.input);
+                int length = buffers.output.position();
+                if (length > target.length - written) {
+                    throw new DataFormatException("it has more bytes");
+                }
+                buffers.output.get(0, target, written, length);
+                written += length;
+                if (!buffers.input.hasRemaining()) {
+                    if (read == to && length == 0 && !ended) {
+                        throw new DataFormatException("it is truncated");
+                    }
+                    read = buffers.fill(source, read, to);
+                }
+            }
+            if (buffers.input.hasRemaining()) {
+                throw new DataFormatException("other bytes follow it");
+            }
+            return written;
+        }
+
+        void close() {
+            zstd.close();
+            buffers.release();
+        }
     }
 
     ZstdDecompressor(byte[] content) {
         this.dictionary = new ZstdDictDecompress(content);
     }
 
-    /** Throws a {@link LinkageError} if zstd-jni is missing or does not work on this machine. */
-    static void loadLibrary() {
-        Native.load();
-    }
-
     @SuppressWarnings("ReferenceEquality") // the context points to one particular native copy
     void decompress(byte[] source, int offset, int length, byte[] target) throws DataFormatException {
         int home = Math.floorMod(System.identityHashCode(Thread.currentThread()), SLOTS);
         Context context = take(home);
+        boolean reusable = false; // a failure may leave it in the middle of a frame
         try {
             if (context.loaded != dictionary) {
                 context.loaded = null;
                 context.zstd.loadDict(dictionary);
                 context.loaded = dictionary;
             }
-            int actual = context.zstd.decompressByteArray(target, 0, target.length, source, offset, length);
+            int actual = Math.max(length, target.length) <= StagingBuffers.LENGTH
+                    ? context.decompressAtOnce(source, offset, offset + length, target)
+                    : context.decompressAsStream(source, offset, offset + length, target);
+            reusable = true;
             if (actual != target.length) {
                 throw new DataFormatException("it has only " + actual + " bytes");
             }
         } catch (ZstdException e) {
             throw new DataFormatException(e.getMessage());
         } finally {
-            giveBack(context, home);
+if (reusable) { giveBack(context, home); } else { context.close(); }
         }
     }
 
@@ -80,6 +115,6 @@ final class ZstdDecompressor {
                 return;
             }
         }
-        context.zstd.close();
+        context.close();
     }
 }
