@@ -24,7 +24,8 @@ public final class CompressionUnavailableException extends StaveException {
         if (cause.getCause() instanceof ClassNotFoundException) {
             if (CompressionUnavailableException.class.getModule().isNamed()) {
                 return "zstd-jni is not in the module graph. Put com.github.luben:zstd-jni on the module path, and add"
-                        + " \"requires " + MODULE + ";\" to your module or start the JVM with --add-modules " + MODULE + ".";
+                        + " \"requires " + MODULE + ";\" to your module or start the JVM with --add-modules " + MODULE
+                        + ".";
             }
             return "zstd-jni is missing. Add the dependency com.github.luben:zstd-jni (module " + MODULE + ").";
         }
@@ -35,7 +36,8 @@ public final class CompressionUnavailableException extends StaveException {
         String directory = System.getProperty("ZstdTempFolder", System.getProperty("java.io.tmpdir"));
         return "zstd-jni cannot load its native library: "
                 + String.valueOf(cause.getMessage()).replace("\n", "; ")
-                + ". The library is unpacked into " + directory + ", which must be writable, have free space and allow execution."
+                + ". The library is unpacked into " + directory
+                + ", which must be writable, have free space and allow execution."
                 + " To use another directory, start the JVM with -DZstdTempFolder=DIRECTORY.";
     }
 }

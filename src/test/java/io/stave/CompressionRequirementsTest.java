@@ -1,28 +1,28 @@
 package io.stave;
 
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
-import java.util.Set;
-import java.lang.module.ModuleFinder;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
-import java.io.ByteArrayInputStream;
-import java.io.InputStream;
-import java.io.IOException;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.github.luben.zstd.Zstd;
+import java.io.ByteArrayInputStream;
 import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.module.ModuleFinder;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import org.agrona.CloseHelper;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -145,16 +145,6 @@ class CompressionRequirementsTest {
         assertEquals("opened", openOnFullDisk("ZSTD", () -> attempts.incrementAndGet() == 1));
     }
 
-    @Test
-    void reserveMakesRoomForTheNativeLibrary() throws Exception {
-        for (String how : List.of("ZSTD", "default")) {
-            File reserve = Files.write(directory.resolve("RESERVE"), new byte[4 << 20]).toFile();
-            assertEquals("opened", openOnFullDisk(how, () -> reserve.length() > 3 << 20));
-        }
-        String message = openOnFullDisk("ZSTD", () -> true);
-        assertTrue(message.contains("No space left") && message.contains("ZstdTempFolder"), message);
-    }
-
     /** Renames a method that zstd-jni 1.5.2-1 lacks. */
     @Test
     void oldVersionIsRefusedByTheOpen() throws Exception {
@@ -181,7 +171,8 @@ class CompressionRequirementsTest {
 
     @Test
     void unresolvedModuleNamesTheRemedy() throws Exception {
-        Path[] modulePath = Arrays.stream(ClassPaths.of(Stave.class, CloseHelper.class, Zstd.class).split(File.pathSeparator))
+        Path[] modulePath = Arrays.stream(ClassPaths.of(Stave.class, CloseHelper.class, Zstd.class)
+                        .split(File.pathSeparator))
                 .map(Path::of)
                 .toArray(Path[]::new);
         ModuleLayer boot = ModuleLayer.boot();

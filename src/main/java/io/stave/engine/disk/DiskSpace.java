@@ -301,6 +301,21 @@ public final class DiskSpace {
     }
 
     /**
+     * Whether a round may write more than it would copy verbatim. It must leave the share for deletes free meanwhile,
+     * and all shares if the store grows. {@code outputBytes} includes what {@link #makeRoomForCopies} has announced.
+     */
+    public boolean roomToExpand(long inputBytes, long outputBytes) throws IOException {
+        DiskShares shares = shares();
+        long spare = file.all() - shares.floorForPuts();
+        if (outputBytes <= inputBytes) {
+            return spare + rootReservedBytes() + shares.merge() >= round.pendingBytes();
+        }
+        long hints = round.bytesToFree() - inputBytes; // those of the outputs are about as long
+        long longerSegments = 2 * (outputBytes - inputBytes) / SegmentSizing.SHARES; // the shares grow with the store
+        return spare >= hints + longerSegments;
+    }
+
+    /**
      * Frees space for the hint of a merge output. Returns false if that would use the MANIFEST's space, or what the
      * next merge needs once this one has deleted its inputs. Merges only.
      */

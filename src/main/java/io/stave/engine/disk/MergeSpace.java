@@ -127,6 +127,7 @@ public final class MergeSpace {
 
     /** An upper bound on the bytes that a merge copies from a segment. Expired records may turn into tombstones. */
     public static long maxBytesToCopy(Segment input) {
-        return input.liveBytes() + input.tombstoneBytes() + input.expiredBytes();
+        long records = input.liveBytes() + input.tombstoneBytes() + input.expiredBytes();
+        return records == 0 ? 0 : records + input.compression().dictionaryBytes();
     }
 }

@@ -6,32 +6,50 @@ import io.stave.engine.common.Worker;
 import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.log.WriteContext;
+import io.stave.engine.merge.RoundEncoding.Growth;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether merges compress, which segments they must convert, and with which dictionary. Only merges compress,
  * so the write path and log recovery never see a compressed record.
  *
- * <p>Thread-safe, except for {@link #dictionaryFor}, which only the running merge calls.
+ * <p>Thread-safe, except for the methods that involve a {@link RoundEncoding}, which only the running merge calls.
  */
 public final class CompressionPolicy {
 
-    /** The ratio assumed for sizing a dictionary, before the real one is known. */
-    private static final int TYPICAL_RATIO = 3;
+    /** How many dictionaries of the round, and how many of the store, are tried on an input. */
+    private static final int MAX_CANDIDATES = 8;
 
     private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Options options;
-    private final StoreDirectory directory;
+    private final SegmentDictionaries dictionaries;
     private final LiveSegments segments;
     private final DictionaryChooser chooser = new DictionaryChooser();
 
+    /** Segments that a round could not combine with others, because each needs its own dictionary. */
+    private final Set<Segment> standalone = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
     public CompressionPolicy(Options options, StoreDirectory directory, LiveSegments segments) {
         this.options = options;
-        this.directory = directory;
+        this.dictionaries = new SegmentDictionaries(directory, segments);
         this.segments = segments;
     }
 
@@ -69,13 +87,139 @@ public final class CompressionPolicy {
                 + (compress ? 0 : segment.compression().savedBytes());
     }
 
-    /** Samples the inputs of a round, and returns the dictionary for outputs of up to {@code outputLength} bytes. */
-    Dictionary dictionaryFor(List<Segment> inputs, long outputLength) {
-        long live = 0;
+    /**
+     * Returns the ids of the segments that a manual merge must rewrite even without garbage: those in the wrong
+     * encoding, and those whose dictionary is stale, or will be once the segments {@code replaced} are merged.
+     */
+    Set<Long> toRewrite(Collection<Segment> replaced) {
+        boolean compress = compresses();
+        Set<Dictionary> clean = dictionaries.clean(replaced);
+        return segments.list().stream()
+                .filter(segment -> needsConversion(segment, compress)
+                        || (segment.isCompressed() && !clean.contains(dictionaries.find(segment))))
+                .map(Segment::id)
+                .collect(Collectors.toSet());
+    }
+
+    RoundEncoding uncompressed(List<Segment> inputs) {
+        RoundEncoding round = new RoundEncoding(anyCompressed(inputs) ? Growth.ALLOWED : Growth.IMPOSSIBLE);
+        round.add(inputs, null, null);
+        return round;
+    }
+
+    /** Keeps each input's dictionary, so that no record grows. Uncompressed inputs get at most the empty one. */
+    RoundEncoding verbatim(List<Segment> inputs) throws UnmergeableSegmentException {
+        Dictionary fallback = compresses() ? Dictionary.EMPTY : null;
+        RoundEncoding round = new RoundEncoding(Growth.IMPOSSIBLE);
         for (Segment input : inputs) {
-            double expansion = (double) input.compression().uncompressedLength(input.length()) / input.length();
-            live += (long) (expansion * input.liveBytes());
+            round.add(List.of(input), input.isCompressed() ? dictionaries.of(input) : fallback, null);
         }
-        return chooser.choose(ValueSampler.sample(directory, inputs), Math.min(live, TYPICAL_RATIO * outputLength), directory);
+        return round;
+    }
+
+    /**
+     * Chooses the dictionaries for a round.
+     *
+     * @param remaining the unmerged inputs of a manual merge, which uses only clean dictionaries; null in the
+     *     background
+     * @param ensureOpen throws if the merge is cancelled
+     */
+    RoundEncoding compressed(
+            WriteContext store, List<Segment> inputs, @Nullable List<Segment> remaining, Runnable ensureOpen)
+            throws UnmergeableSegmentException {
+        RoundEncoding round = new RoundEncoding(remaining == null ? Growth.FORBIDDEN : Growth.ALLOWED);
+        Predicate<Dictionary> usable = remaining == null ? any -> true : dictionaries.clean(remaining)::contains;
+        List<Dictionary> recent =
+                dictionaries.recent(MAX_CANDIDATES).stream().filter(usable).toList();
+        long outputLength = store.sizing().now();
+        for (List<Segment> batch : batches(inputs, outputLength)) {
+            ensureOpen.run();
+            Dictionary own = dictionaries.of(batch.get(0));
+            Dictionary kept = own != null && usable.test(own) ? own : null;
+            if (kept != null && kept.length() > 0 && liveBytes(batch) >= outputLength / 2) {
+                round.add(batch, kept, null); // large enough for an output of its own
+            } else {
+                chooser.assign(store, batch, own, candidates(kept, round, recent, outputLength), round);
+            }
+        }
+        return round;
+    }
+
+    private static List<Dictionary> candidates(
+            @Nullable Dictionary own, RoundEncoding round, List<Dictionary> recent, long outputLength) {
+        List<RoundEncoding.Group> groups = round.groups();
+        Stream<Dictionary> inRound = groups.stream()
+                .skip(Math.max(0, groups.size() - MAX_CANDIDATES))
+                .flatMap(group -> Stream.ofNullable(group.dictionary()));
+        Stream<Dictionary> others = Stream.concat(Stream.of(Dictionary.EMPTY), Stream.concat(inRound, recent.stream()))
+                .filter(dictionary ->
+                        dictionary.length() <= outputLength / 4); // two copies must leave room for records
+        return Stream.concat(Stream.ofNullable(own), others).distinct().toList();
+    }
+
+    /**
+     * Splits inputs into batches that have one dictionary and fit into one output. The largest come first, so that
+     * small ones can adopt their dictionaries.
+     */
+    private List<List<Segment>> batches(List<Segment> inputs, long outputLength) throws UnmergeableSegmentException {
+        List<List<Segment>> batches = new ArrayList<>();
+        Map<@Nullable Dictionary, List<Segment>> open = new HashMap<>();
+        for (Segment input : inputs) {
+            Dictionary dictionary = dictionaries.of(input);
+            List<Segment> batch = open.get(dictionary);
+            if (batch == null || bytesToCopy(batch) + MergeSpace.maxBytesToCopy(input) > outputLength) {
+                batch = new ArrayList<>();
+                batches.add(batch);
+                open.put(dictionary, batch);
+            }
+            batch.add(input);
+        }
+        Map<List<Segment>, Long> sizes = new HashMap<>(); // writers change the live bytes during the sort
+        batches.forEach(batch -> sizes.put(batch, liveBytes(batch)));
+        batches.sort(Comparator.comparingLong(batch -> -sizes.getOrDefault(batch, 0L)));
+        return batches;
+    }
+
+    private static long liveBytes(List<Segment> batch) {
+        return batch.stream().mapToLong(Segment::liveBytes).sum();
+    }
+
+    private static long bytesToCopy(List<Segment> batch) {
+        return batch.stream().mapToLong(MergeSpace::maxBytesToCopy).sum();
+    }
+
+    /** Whether a round is worth committing even if it reclaims nothing. */
+    boolean converts(RoundEncoding round) {
+        return round.groups().stream().anyMatch(group -> group.inputs().stream()
+                .anyMatch(input -> needsConversion(input, group.dictionary() != null)
+                        || (round.growth() == Growth.ALLOWED && input.isCompressed() && recodes(group, input))));
+    }
+
+    private boolean recodes(RoundEncoding.Group group, Segment input) {
+        return group.trainedOn() != null || !Objects.equals(group.dictionary(), dictionaries.find(input));
+    }
+
+    /**
+     * Notes which inputs get an output to themselves under their own dictionary, and returns those that would only be
+     * duplicated. A segment stays standalone until other records get its dictionary.
+     */
+    List<Segment> markStandalone(RoundEncoding round) {
+        List<Segment> unchanged = new ArrayList<>();
+        for (RoundEncoding.Group group : round.groups()) {
+            Segment first = group.inputs().iterator().next();
+            if (group.inputs().stream().anyMatch(input -> recodes(group, input))) {
+                standalone.removeIf(segment -> Objects.equals(group.dictionary(), dictionaries.find(segment)));
+            } else if (group.inputs().size() == 1
+                    && first.isCompressed()
+                    && standalone.add(first)
+                    && first.deadBytes() + first.tombstoneBytes() == 0) {
+                unchanged.add(first);
+            }
+        }
+        return unchanged;
+    }
+
+    boolean isStandalone(Segment segment) {
+        return standalone.contains(segment);
     }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * with older records is either also an input or free of garbage: such a segment holds only live records, and a
  * tombstone never shadows a live record. The merge itself makes the final decision on each tombstone (I6).
  *
- * <p>A segment is also selected if it has to be compressed or decompressed.
+ * <p>A segment is also selected if it has to be compressed or decompressed, or if its dictionary may hold deleted data.
  */
 public final class ManualMergePicker {
 
@@ -35,6 +35,7 @@ public final class ManualMergePicker {
      * @param tombstonesDue whether its tombstones were never evaluated, or enough has been reclaimed to re-evaluate
      *     them
      * @param tombstonesKept whether its tombstones are retained for the change feed
+     * @param standalone whether its dictionary keeps it from being combined with other small segments
      * @param refused why background merges currently exclude it, or null
      */
     record Candidate(
@@ -42,11 +43,12 @@ public final class ManualMergePicker {
             boolean tombstonesEvaluated,
             boolean tombstonesDue,
             boolean tombstonesKept,
+            boolean standalone,
             @Nullable String refused) {
 
         /** Creates a candidate without tombstone retention. */
         Candidate(SegmentStats stats, boolean tombstonesEvaluated, boolean tombstonesDue, @Nullable String refused) {
-            this(stats, tombstonesEvaluated, tombstonesDue, false, refused);
+            this(stats, tombstonesEvaluated, tombstonesDue, false, false, refused);
         }
 
         long dead() {

@@ -1,19 +1,16 @@
 package io.stave.engine.merge;
 
 import io.stave.engine.common.StoreLog;
-import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.log.WriteContext;
 import io.stave.engine.write.KeydirUpdater;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The state shared by all threads of a merge round. Thread-safe.
  *
  * @param now values that expire at or before this time, in epoch milliseconds, are dropped
  * @param retainAfter deletes and expired values with a higher sequence are retained for the change feed
- * @param dictionary the dictionary of the outputs, or null if they are uncompressed
  * @param cancelled whether the round must stop at its next record
  * @param moved receives the number of bytes read or written, and occasionally 0 during other work
  */
@@ -23,7 +20,8 @@ record MergeContext(
         Writeback writeback,
         long now,
         long retainAfter,
-        @Nullable Dictionary dictionary,
+        RoundEncoding encoding,
+        OutputBudget budget,
         BooleanSupplier cancelled,
         LongConsumer moved,
         StoreLog logger) {}

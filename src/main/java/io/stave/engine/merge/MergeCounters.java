@@ -5,7 +5,9 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.segments.Segment;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** Totals over all rounds of a merge. */
 final class MergeCounters {
@@ -23,6 +25,9 @@ final class MergeCounters {
 
     /** Inputs of rounds that were not committed because they would have reclaimed nothing. */
     final List<Long> withoutGain = new ArrayList<>();
+
+    /** Inputs and outputs of rounds that exceeded their budget and kept their dictionaries. */
+    final Set<Long> notRecoded = new HashSet<>();
 
     private long bytesRead;
     private long bytesWritten;

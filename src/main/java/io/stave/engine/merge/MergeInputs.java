@@ -2,20 +2,21 @@ package io.stave.engine.merge;
 
 import io.stave.MergePlan;
 import io.stave.MergePolicy;
-import io.stave.SegmentStats;
 import io.stave.engine.disk.DiskPressure;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.disk.SegmentSizing;
-import io.stave.engine.format.compression.Dictionary;
+import io.stave.engine.log.WriteContext;
 import io.stave.engine.segments.ChangeRetention;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongFunction;
@@ -54,11 +55,9 @@ public final class MergeInputs {
     /** Plans a manual merge of the chosen segments, or of all if {@code chosen} is null. */
     MergePlan planManual(@Nullable Collection<Long> chosen) {
         boolean compress = compression.compresses();
-        Set<Long> toConvert = segments.list().stream()
-                .filter(segment -> CompressionPolicy.needsConversion(segment, compress))
-                .map(Segment::id)
-                .collect(Collectors.toSet());
-        MergePlan plan = ManualMergePicker.plan(candidates(id -> null), chosen, toConvert);
+        List<ManualMergePicker.Candidate> candidates = candidates(id -> null);
+        List<Segment> withGain = of(ManualMergePicker.plan(candidates, chosen));
+        MergePlan plan = ManualMergePicker.plan(candidates, chosen, compression.toRewrite(withGain));
         long growth = compress
                 ? 0
                 : of(plan).stream()
@@ -101,7 +100,7 @@ public final class MergeInputs {
         if (waiting.isEmpty() || (!compress && pressure() != DiskPressure.NONE)) {
             return List.of();
         }
-        long budget = space.roomForCopies() / 2;
+        long budget = compress ? space.roomForCopies() / 2 : roomToDecompress();
         List<Segment> round = new ArrayList<>();
         long bytes = 0;
         for (Segment segment : waiting) {
@@ -114,20 +113,47 @@ public final class MergeInputs {
         return round;
     }
 
+    private long roomToDecompress() throws IOException {
+        return Math.min(space.roomForCopies(), space.room().spareBytes()) / 2;
+    }
+
+    CompressionPolicy compression() {
+        return compression;
+    }
+
     /**
-     * Returns the dictionary for the outputs of a round, or null if they are to be uncompressed. A background round
-     * that has no room to decompress its inputs keeps them compressed, so that it can still reclaim their garbage.
+     * Returns the encoding for a round; see {@link CompressionPolicy#compressed}. A background round that has no room
+     * to decompress its inputs, or no memory for training, copies them verbatim, so that it can still reclaim garbage.
      */
-    @Nullable
-    Dictionary dictionaryFor(List<Segment> round, boolean background) throws IOException {
-        boolean compress = compression.compresses();
-        if (!compress && background && CompressionPolicy.anyCompressed(round)) {
+    RoundEncoding encodingFor(
+            WriteContext store, List<Segment> round, @Nullable List<Segment> remaining, Runnable ensureOpen)
+            throws IOException {
+        boolean background = remaining == null;
+        if (compression.compresses()) {
+            try {
+                return compression.compressed(store, round, remaining, ensureOpen);
+            } catch (UncheckedIOException e) {
+                if (!background) {
+                    throw new IOException(e.getMessage(), e);
+                }
+                return compression.verbatim(round);
+            }
+        }
+        if (background && CompressionPolicy.anyCompressed(round)) {
             long bytes = round.stream()
                     .mapToLong(input -> CompressionPolicy.bytesToCopy(input, false))
                     .sum();
-            compress = pressure() != DiskPressure.NONE || bytes > space.roomForCopies() / 2;
+            if (pressure() != DiskPressure.NONE || bytes > roomToDecompress()) {
+                return compression.verbatim(round);
+            }
         }
-        return compress ? compression.dictionaryFor(round, sizing.now()) : null;
+        return compression.uncompressed(round);
+    }
+
+    /** Returns a new list of those of these segments that a manual merge still has to rewrite. */
+    List<Segment> toRewrite(Collection<Long> ids) {
+        return sealed(
+                compression.toRewrite(List.of()).stream().filter(ids::contains).collect(Collectors.toSet()));
     }
 
     /**
@@ -149,6 +175,7 @@ public final class MergeInputs {
                     segment.tombstonesEvaluated(),
                     segment.tombstonesDue() && !retained,
                     retained,
+                    compression.isStandalone(segment),
                     refused.apply(segment.id())));
         }
         return candidates;
@@ -175,7 +202,10 @@ public final class MergeInputs {
 
     /** Returns a new list of the plan's inputs that still exist and are sealed, oldest first. */
     List<Segment> of(MergePlan plan) {
-        Set<Long> ids = plan.inputs().stream().map(SegmentStats::id).collect(Collectors.toSet());
+        return sealed(new HashSet<>(plan.segmentIds()));
+    }
+
+    private List<Segment> sealed(Set<Long> ids) {
         return segments.list().stream()
                 .filter(segment -> ids.contains(segment.id()) && segment.state() == Segment.State.SEALED)
                 .sorted(Comparator.comparingLong(Segment::minSequence))

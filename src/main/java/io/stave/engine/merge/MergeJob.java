@@ -94,6 +94,24 @@ final class MergeJob {
         return workers.stream().flatMap(worker -> worker.outputs().stream()).toList();
     }
 
+    /**
+     * Whether a record was dropped, or the outputs are smaller than the inputs. {@link MergeInputs} can only estimate
+     * which tombstones are droppable.
+     */
+    boolean reclaims() {
+        long stored = 0;
+        long uncompressed = 0;
+        for (Segment input : inputs) {
+            stored += input.length();
+            uncompressed += input.compression().uncompressedLength(input.length());
+        }
+        for (ListedSegment output : outputs()) {
+            stored -= output.length();
+            uncompressed -= output.compression().uncompressedLength(output.length());
+        }
+        return recordsDropped() > 0 || stored > 0 || uncompressed > 0;
+    }
+
     long recordsCopied() {
         return sum(worker -> worker.recordsCopied);
     }
@@ -182,6 +200,7 @@ final class MergeJob {
             close(); // first, because it may block on the disk
             context.store().space().round().abandon(this::discard);
             context.store().space().round().begin(inputs);
+            context.budget().reset();
             tombstones = newRule();
         }
         workers = shares().stream()

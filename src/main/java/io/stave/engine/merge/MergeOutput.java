@@ -1,6 +1,7 @@
 package io.stave.engine.merge;
 
 import io.stave.engine.disk.DiskSpace;
+import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintBuffer;
 import io.stave.engine.format.hint.HintWriter;
 import io.stave.engine.format.manifest.ListedSegment;
@@ -22,6 +23,7 @@ final class MergeOutput implements Closeable {
     static final int WRITEBACK_BYTES = 8 << 20;
 
     private final DiskSpace space;
+    private final OutputBudget budget;
     private final Writeback writeback;
     private final SegmentWriter segment;
     private final HintBuffer hint;
@@ -49,18 +51,20 @@ final class MergeOutput implements Closeable {
      * @param expected its expected length
      * @param hint receives the hint entries
      */
-    MergeOutput(MergeContext context, long id, long expected, HintBuffer hint) throws IOException {
+    MergeOutput(MergeContext context, long id, long expected, @Nullable Dictionary dictionary, HintBuffer hint)
+            throws IOException {
         WriteContext store = context.store();
         this.space = store.space();
+        this.budget = context.budget();
         this.writeback = context.writeback();
         this.hint = hint;
         this.segment = SegmentWriter.create(
-                store.directory(), store.manifestEditor().storeId(), id, expected, context.dictionary(), this::write);
+                store.directory(), store.manifestEditor().storeId(), id, expected, dictionary, this::write);
     }
 
     private void write(WritableFile file, ByteBuffer copies, long position) throws IOException {
         int bytes = copies.remaining();
-        space.makeRoomForCopies(bytes);
+        budget.reserve(bytes);
         file.write(copies, position);
         space.round().copied(bytes);
         if (position >= nextWriteback && earlySync.isDone()) {

@@ -77,7 +77,7 @@ final class MergePicker {
             MergePolicy policy, long minGarbage, long length, int threads, long room, DiskPressure pressure) {}
 
     /** A mergeable segment and the bytes that merging it would reclaim. */
-    private record Input(SegmentStats stats, long gain) {
+    private record Input(SegmentStats stats, long gain, boolean standalone) {
         double share() {
             return (double) gain / stats.length();
         }
@@ -142,7 +142,8 @@ final class MergePicker {
         for (Candidate candidate : eligible) {
             SegmentStats stats = candidate.stats();
             boolean count = tombstones && candidate.tombstonesDue();
-            inputs.add(new Input(stats, stats.deadBytes() + (count ? stats.tombstoneBytes() : 0)));
+            inputs.add(
+                    new Input(stats, stats.deadBytes() + (count ? stats.tombstoneBytes() : 0), candidate.standalone()));
         }
     }
 
@@ -226,7 +227,7 @@ final class MergePicker {
                 ? quarter
                 : Math.min(quarter, Math.max(SMALL, terms.length / SMALL_SHARE));
         List<Input> small = inputs.stream()
-                .filter(input -> input.stats.length() < limit)
+                .filter(input -> input.stats.length() < limit && !input.standalone)
                 .sorted(Comparator.comparingLong(input -> input.stats.length()))
                 .toList();
         if (small.size() < terms.policy.smallSegments()) {

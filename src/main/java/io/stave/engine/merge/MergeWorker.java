@@ -3,6 +3,7 @@ package io.stave.engine.merge;
 import io.stave.CorruptionException;
 import io.stave.StoreClosedException;
 import io.stave.engine.common.RecoverableErrors.Work;
+import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintBuffer;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.segment.RecordCursor;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,6 +64,12 @@ final class MergeWorker {
     private @Nullable MergeOutput output;
     private @Nullable IOException outputFailure;
     private long unreported;
+
+    /** The dictionary of the current group's outputs. */
+    private @Nullable Dictionary dictionary;
+
+    /** The samples of a new dictionary, while its origin is being written; see {@link SegmentDictionaries}. */
+    private ValueSampler.@Nullable Sources samples;
 
     long recordsCopied;
     long recordsDropped;
@@ -124,8 +132,26 @@ final class MergeWorker {
      * @throws UnmergeableSegmentException if an input cannot be merged
      */
     void copy() throws IOException {
-        try (Recoder recoder = new Recoder(context.dictionary())) {
-            scanAll(inputs, (input, record) -> take(input, record, recoder));
+        for (RoundEncoding.Group group : context.encoding().groups()) {
+            List<Segment> share =
+                    inputs.stream().filter(group.inputs()::contains).toList();
+            if (!share.isEmpty()) {
+                copyGroup(group, share);
+            }
+        }
+    }
+
+    private void copyGroup(RoundEncoding.Group group, List<Segment> share) throws IOException {
+        // If several threads share a new dictionary, it gets no origin.
+        ValueSampler.Sources sources = share.size() == group.inputs().size() ? group.trainedOn() : null;
+        Predicate<Segment> sampled = input -> sources != null && sources.contains(input);
+        dictionary = group.dictionary();
+        try (Recoder recoder = new Recoder(dictionary)) {
+            Visitor copier = (input, record) -> take(input, record, recoder);
+            samples = sources;
+            scanAll(share.stream().filter(sampled).toList(), copier);
+            samples = null;
+            scanAll(share.stream().filter(sampled.negate()).toList(), copier);
         }
         finishOutput();
     }
@@ -227,7 +253,8 @@ final class MergeWorker {
 
     private void take(Segment input, RecordCursor record, Recoder recoder) throws IOException {
         hash(record);
-        if (!record.tombstone() && isLive(input, record)) {
+        // A sample that was deleted during this round becomes garbage in the origin, which makes the dictionary stale.
+        if (!record.tombstone() && (isLive(input, record) || (samples != null && samples.contains(input, record)))) {
             append(record, recoder.recode(record), false);
             recordsCopied++;
         } else if (mayShadow(record) && mustKeep(input, record)) {
@@ -303,16 +330,19 @@ final class MergeWorker {
 
     private MergeOutput outputFor(int length) throws IOException {
         MergeOutput current = output;
-        if (current != null && current.length() + length > outputLength) {
+        if (current != null && samples == null && current.length() + length > outputLength) {
             finishOutput();
             current = null;
         }
         if (current == null) {
             long id = context.store().manifestEditor().newOutputId();
             created.add(id);
+            if (samples != null && dictionary != null) {
+                dictionary = dictionary.withOrigin(id);
+            }
             HintBuffer hint = context.store().hints().newBuffer();
             hintBuffers.add(hint);
-            current = new MergeOutput(context, id, outputLength, hint);
+            current = new MergeOutput(context, id, outputLength, dictionary, hint);
             output = current;
         }
         return current;

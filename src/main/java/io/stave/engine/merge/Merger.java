@@ -11,10 +11,10 @@ import io.stave.engine.common.Counters;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.Failures;
+import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.SegmentSizing;
-import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentNames;
@@ -34,10 +34,12 @@ import io.stave.engine.write.WriteQueue;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +60,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Merges run one at a time.
  */
 public final class Merger {
+
+    private static final String NO_SPACE_ADVICE =
+            " Completed rounds are kept, and no data is lost. Free disk space or delete keys, then merge again.";
 
     private final WriteContext store;
     private final StoreDirectory directory;
@@ -150,19 +155,43 @@ public final class Merger {
                     throw unsealed;
                 }
             }
-            List<Segment> left = inputs.of(plan);
-            while (!left.isEmpty()) {
-                List<Segment> round = inputs.nextRound(left);
-                left.removeAll(round);
-                run(round, inputs.dictionaryFor(round, false), merged, bytes -> {}, 1);
-                settle();
+            runAll(inputs.of(plan), merged);
+            if (!merged.notRecoded.isEmpty()) {
+                recodeRemainder(merged);
+            }
+            if (chosen == null && merged.unreadable.isEmpty()) {
+                errorHandler.recoverable().succeeded(Work.MERGES);
             }
             count(merged);
+        } catch (NoSpaceException e) {
+            throw new StoreFullException(doing(), NO_SPACE_ADVICE, e);
         } catch (IOException e) {
             throw Failures.translate(doing(), e, errorHandler);
         } finally {
             end();
             merging.unlock();
+        }
+    }
+
+    private void runAll(List<Segment> remaining, MergeCounters merged) throws IOException {
+        while (!remaining.isEmpty()) {
+            List<Segment> round = inputs.nextRound(remaining);
+            run(round, remaining, merged, bytes -> {}, 1);
+            remaining.removeAll(round);
+            settle();
+        }
+    }
+
+    /** Retries the rounds that had no room to grow, now that all garbage has been reclaimed. */
+    private void recodeRemainder(MergeCounters merged) throws IOException {
+        List<Segment> remainder = inputs.toRewrite(merged.notRecoded);
+        merged.notRecoded.clear();
+        reclaimer.await();
+        runAll(remainder, merged);
+        if (!merged.notRecoded.isEmpty()) {
+            throw new NoSpaceException(
+                    SegmentNames.segment(Collections.max(merged.notRecoded)),
+                    "decompressing it or replacing its dictionary would take the space reserved for deletes");
         }
     }
 
@@ -190,8 +219,7 @@ public final class Merger {
             begin();
             merged.begin();
             List<Segment> planned = inputs.of(plan);
-            Dictionary dictionary = inputs.dictionaryFor(planned, true);
-            limiter.during(moved -> run(planned, dictionary, merged, moved, threads));
+            limiter.during(moved -> run(planned, null, merged, moved, threads));
             settle();
             count(merged);
         } catch (IOException e) {
@@ -257,53 +285,75 @@ public final class Merger {
     }
 
     /**
-     * Merges these inputs. If one is damaged or unreadable, the round restarts without it.
+     * Merges these inputs. The round restarts without an input that is damaged or unreadable, and as a verbatim copy if
+     * it exceeds its {@link OutputBudget}.
      *
-     * @param dictionary the dictionary of the outputs, or null if they are uncompressed
+     * @param remaining the unmerged inputs of a manual merge, or null in the background
      */
     private void run(
-            List<Segment> inputs,
-            @Nullable Dictionary dictionary,
+            List<Segment> planned,
+            @Nullable List<Segment> remaining,
             MergeCounters merged,
             LongConsumer moved,
             int threads)
             throws IOException {
-        List<Segment> sound = new ArrayList<>(inputs);
+        List<Segment> sound = new ArrayList<>(planned);
+        boolean verbatim = false;
         while (!sound.isEmpty()) {
             ensureOpen();
-            MergeJob round = newRound(sound, dictionary, moved, threads);
-            List<Segment> copies = new ArrayList<>();
             try {
-                space.round().begin(sound);
-                round.copy(threads > 1 ? this::syncLogEarly : () -> {});
-                if (!reclaims(round, sound) && !converts(sound, dictionary != null)) {
-                    markEvaluated(sound);
-                    sound.forEach(input -> merged.withoutGain.add(input.id()));
-                    discard(round, copies, null);
-                    return;
+                RoundEncoding encoding = verbatim
+                        ? inputs.compression().verbatim(sound)
+                        : inputs.encodingFor(store, sound, remaining, this::ensureOpen);
+                List<Segment> before = List.copyOf(sound);
+                sound.removeAll(inputs.compression().markStandalone(encoding));
+                List<Segment> copies = sound.isEmpty() ? List.of() : attempt(sound, encoding, merged, moved, threads);
+                if (verbatim) {
+                    Stream.concat(before.stream(), copies.stream()).forEach(kept -> merged.notRecoded.add(kept.id()));
                 }
-                commit(round, sound, copies);
+                return;
             } catch (UnmergeableSegmentException e) {
-                discard(round, copies, e);
                 exclude(e, sound, merged);
-                continue;
+            } catch (OutputBudget.ExceededException e) {
+                verbatim = true;
             } catch (NoSpaceException | StoreFullException e) {
-                discard(round, copies, e);
-                if (space.release()) {
-                    continue;
+                if (!space.release()) {
+                    throw e;
                 }
-                throw e;
-            } catch (IOException e) {
-                StaveException failure = Failures.translate(doing(), e, errorHandler);
-                discard(round, copies, failure);
-                throw failure;
-            } catch (RuntimeException | Error e) {
-                discard(round, copies, e);
-                throw e;
             }
-            finish(round, sound, copies, merged);
-            return;
         }
+    }
+
+    /** Runs a round once, and returns its committed outputs. */
+    private List<Segment> attempt(
+            List<Segment> sound, RoundEncoding encoding, MergeCounters merged, LongConsumer moved, int threads)
+            throws IOException {
+        MergeJob round = newRound(sound, encoding, moved, threads);
+        List<Segment> copies = new ArrayList<>();
+        try {
+            space.round().begin(sound);
+            round.copy(threads > 1 ? this::syncLogEarly : () -> {});
+            if (!round.reclaims() && !inputs.compression().converts(encoding)) {
+                markEvaluated(sound);
+                sound.forEach(input -> merged.withoutGain.add(input.id()));
+                discard(round, copies, null);
+                return List.of();
+            }
+            commit(round, sound, copies);
+        } catch (UnmergeableSegmentException
+                | OutputBudget.ExceededException
+                | NoSpaceException
+                | RuntimeException
+                | Error e) {
+            discard(round, copies, e);
+            throw e;
+        } catch (IOException e) {
+            StaveException failure = Failures.translate(doing(), e, errorHandler);
+            discard(round, copies, failure);
+            throw failure;
+        }
+        finish(round, sound, copies, merged);
+        return copies;
     }
 
     /** Shortens the commit's fsync of the log, which throttled writers would have to wait for. */
@@ -311,14 +361,15 @@ public final class Merger {
         CompletableFuture<?> unused = writeback.start(log::force);
     }
 
-    private MergeJob newRound(List<Segment> sound, @Nullable Dictionary dictionary, LongConsumer moved, int threads) {
+    private MergeJob newRound(List<Segment> sound, RoundEncoding encoding, LongConsumer moved, int threads) {
         MergeContext context = new MergeContext(
                 store,
                 keydirUpdater,
                 writeback,
                 clock.forDropping(),
                 inputs.retainAfter(),
-                dictionary,
+                encoding,
+                new OutputBudget(space, sound, encoding.growth()),
                 () -> closed,
                 moved,
                 logger);
@@ -340,24 +391,6 @@ public final class Merger {
                 exclude(another, sound, merged);
             }
         }
-    }
-
-    /**
-     * Whether the outputs are smaller than the inputs. {@link MergeInputs} can only estimate which tombstones are
-     * droppable. Lengths are compared uncompressed, so that a worse dictionary never keeps garbage from being dropped.
-     */
-    private static boolean reclaims(MergeJob round, List<Segment> inputs) {
-        long made = round.outputs().stream()
-                .mapToLong(output -> output.compression().uncompressedLength(output.length()))
-                .sum();
-        long read = inputs.stream()
-                .mapToLong(input -> input.compression().uncompressedLength(input.length()))
-                .sum();
-        return made < read;
-    }
-
-    private static boolean converts(List<Segment> inputs, boolean compress) {
-        return inputs.stream().anyMatch(input -> CompressionPolicy.needsConversion(input, compress));
     }
 
     /**

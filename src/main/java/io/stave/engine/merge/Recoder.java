@@ -17,7 +17,7 @@ final class Recoder implements AutoCloseable {
     /** Longer values stay uncompressed, because merges and reads would need their whole length in heap. */
     private static final int MAX_VALUE_LENGTH = 1 << 20;
 
-    private final @Nullable Dictionary dictionary;
+    private @Nullable Dictionary dictionary;
     private final @Nullable ValueCompressor compressor;
 
     /** A value in its new encoding: a frame if it is compressed. Valid until the next call to {@link #recode}. */
@@ -41,11 +41,10 @@ final class Recoder implements AutoCloseable {
      *
      * @throws io.stave.CorruptionException if the value cannot be decompressed
      */
-    @SuppressWarnings("ReferenceEquality") // an equal but distinct dictionary only costs time
     @Nullable
     Value recode(RecordCursor record) {
         boolean unchanged = record.compressed()
-                ? dictionary != null && record.dictionary() == dictionary
+                ? isOutputDictionary(record.dictionary())
                 : compressor == null || record.kind() != RecordFormat.PUT || record.valueLength() > MAX_VALUE_LENGTH;
         if (unchanged) {
             return null;
@@ -56,6 +55,14 @@ final class Recoder implements AutoCloseable {
             return new Value(frame, true);
         }
         return record.compressed() ? new Value(ByteBuffer.wrap(value), false) : null;
+    }
+
+    private boolean isOutputDictionary(@Nullable Dictionary input) {
+        boolean equal = input != null && input.equals(dictionary);
+        if (equal) {
+            dictionary = input; // the same instance compares in constant time
+        }
+        return equal;
     }
 
     @Override

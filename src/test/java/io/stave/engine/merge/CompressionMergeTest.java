@@ -196,12 +196,12 @@ class CompressionMergeTest extends CompressedStores {
                 assertTrue(output.compression().savedBytes() > 2 * output.length(), output::toString);
             }
 
-            // One output now takes values that were compressed with different dictionaries.
+            // Segments of one kind are combined, and different kinds stay apart.
             for (int i = 0; i < 3000; i += 1000) {
                 put(store, "key" + i, new byte[0]);
             }
             store.merge();
-            assertEquals(1, compressedSegments(directory).size());
+            assertEquals(2, compressedSegments(directory).size());
             assertEquals(0, store.stats().space().deadBytes());
             assertContents(store);
         }

@@ -1,13 +1,14 @@
 package io.stave.engine.format.compression;
 
-import java.util.function.LongFunction;
-import io.stave.engine.io.Mapping;
 import io.stave.CompressionUnavailableException;
+import io.stave.engine.io.Mapping;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.LongFunction;
 import java.util.zip.DataFormatException;
 import org.jspecify.annotations.Nullable;
 
@@ -30,11 +31,19 @@ public final class Dictionary {
     private static final AtomicReferenceArray<@Nullable WeakReference<Dictionary>> RECENT =
             new AtomicReferenceArray<>(256);
 
+    /** A trained dictionary has a 32-bit id after its magic number. Frames do not refer to it. */
+    private static final int ID_OFFSET = 4;
+
+    /** RFC 8878 reserves lower ids, and those from 2^31. */
+    private static final int MIN_ID = 1 << 15;
+
     private final byte[] content;
+    private final int hash;
     private volatile @Nullable ZstdDecompressor decompressor;
 
     private Dictionary(byte[] content) {
         this.content = content;
+        this.hash = Arrays.hashCode(content);
     }
 
     /** Returns a dictionary that takes ownership of {@code content}. Equal content usually yields the same instance. */
@@ -42,13 +51,13 @@ public final class Dictionary {
         if (content.length == 0) {
             return EMPTY;
         }
-        int slot = Math.floorMod(Arrays.hashCode(content), RECENT.length());
+        Dictionary created = new Dictionary(content);
+        int slot = Math.floorMod(created.hash, RECENT.length());
         WeakReference<Dictionary> reference = RECENT.get(slot);
         Dictionary known = reference == null ? null : reference.get();
-        if (known != null && Arrays.equals(known.content, content)) {
+        if (known != null && known.equals(created)) {
             return known;
         }
-        Dictionary created = new Dictionary(content);
         RECENT.set(slot, new WeakReference<>(created));
         return created;
     }
@@ -65,7 +74,8 @@ public final class Dictionary {
         try {
             ByteBuffer input = memory.buffer().slice(0, total);
             samples.forEach(input::put);
-            return of(ValueCompressor.train(input.flip(), lengths, memory.buffer().slice(total, capacity)));
+            return of(
+                    ValueCompressor.train(input.flip(), lengths, memory.buffer().slice(total, capacity)));
         } finally {
             memory.release();
         }
@@ -79,6 +89,23 @@ public final class Dictionary {
      */
     public static void requireLibrary(String reason) {
         ZstdLibrary.require(reason);
+    }
+
+    /** Returns a copy of this trained dictionary, whose id names the segment that holds all its samples. */
+    public Dictionary withOrigin(long segmentId) {
+        byte[] copy = content.clone();
+        ByteBuffer.wrap(copy).order(ByteOrder.LITTLE_ENDIAN).putInt(ID_OFFSET, idFor(segmentId));
+        return of(copy);
+    }
+
+    /** Whether this was made by {@link #withOrigin} for that segment. */
+    public boolean hasOrigin(long segmentId) {
+        return content.length >= ID_OFFSET + Integer.BYTES
+                && ByteBuffer.wrap(content).order(ByteOrder.LITTLE_ENDIAN).getInt(ID_OFFSET) == idFor(segmentId);
+    }
+
+    private static int idFor(long segmentId) {
+        return MIN_ID + Math.floorMod(segmentId, 1 << 30);
     }
 
     public int length() {
@@ -108,5 +135,15 @@ public final class Dictionary {
             decompressor = known;
         }
         known.decompress(source, offset, length, target);
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof Dictionary that && hash == that.hash && Arrays.equals(content, that.content);
+    }
+
+    @Override
+    public int hashCode() {
+        return hash;
     }
 }

@@ -94,7 +94,11 @@ final class ZstdDecompressor {
         } catch (ZstdException e) {
             throw new DataFormatException(e.getMessage());
         } finally {
-if (reusable) { giveBack(context, home); } else { context.close(); }
+            if (reusable) {
+                giveBack(context, home);
+            } else {
+                context.close();
+            }
         }
     }
 

@@ -72,7 +72,7 @@ public final class ZstdLibrary {
         byte[] value = new byte[length];
         try (ValueCompressor compressor = new ValueCompressor(new byte[0])) {
             ByteBuffer frame = Objects.requireNonNull(compressor.compress(value));
-            new ZstdDecompressor(new byte[0]).decompress(frame.array(), 0, frame.limit(), value);
+            new ZstdDecompressor(new byte[0]).decompress(frame.array(), frame.arrayOffset(), frame.limit(), value);
         }
     }
 }

@@ -53,8 +53,10 @@ class DictionaryTest {
             for (int length : LENGTHS) {
                 ByteBuffer frame = Objects.requireNonNull(compressor.compress(text(length)));
                 for (int error : new int[] {1, -1}) {
-                    assertThrows(DataFormatException.class, () -> decompress(frame.array(), frame.limit(), length + error));
-                    assertThrows(DataFormatException.class, () -> decompress(frame.array(), frame.limit() + error, length));
+                    assertThrows(
+                            DataFormatException.class, () -> decompress(frame.array(), frame.limit(), length + error));
+                    assertThrows(
+                            DataFormatException.class, () -> decompress(frame.array(), frame.limit() + error, length));
                 }
                 assertArrayEquals(text(length), decompress(frame.array(), frame.limit(), length));
             }

@@ -1,0 +1,62 @@
+package io.stave.engine.merge;
+
+import io.stave.engine.disk.DiskSpace;
+import io.stave.engine.disk.MergeSpace;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.segments.Segment;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Checks the output of a round while it is written. Dictionaries are chosen from samples, which can mislead; a round
+ * that exceeds its budget is abandoned and repeated as a verbatim copy, whose size is known. Thread-safe.
+ */
+final class OutputBudget {
+
+    /** Compressing a segment adds at least two empty dictionary records. */
+    private static final int MIN_DICTIONARY_BYTES = 2 * RecordFormat.HEADER_LENGTH;
+
+    private final DiskSpace space;
+    private final RoundEncoding.Growth growth;
+    private final long inputBytes;
+    private final long verbatimBytes;
+    private final AtomicLong written = new AtomicLong();
+
+    /** Abandons a round. */
+    static final class ExceededException extends IOException {
+        private static final long serialVersionUID = 1L;
+    }
+
+    OutputBudget(DiskSpace space, List<Segment> inputs, RoundEncoding.Growth growth) {
+        this.space = space;
+        this.growth = growth;
+        this.inputBytes = inputs.stream().mapToLong(Segment::length).sum();
+        this.verbatimBytes = inputs.stream()
+                .mapToLong(input -> SegmentHeader.LENGTH
+                        + MergeSpace.maxBytesToCopy(input)
+                        + (input.isCompressed() ? 0 : MIN_DICTIONARY_BYTES))
+                .sum();
+    }
+
+    /** Makes room for output that is about to be written, or throws {@link ExceededException}. */
+    void reserve(int bytes) throws IOException {
+        space.makeRoomForCopies(bytes);
+        long total = written.addAndGet(bytes);
+        boolean fits = total <= verbatimBytes
+                || switch (growth) {
+                    case IMPOSSIBLE -> true;
+                    case FORBIDDEN -> false;
+                    case ALLOWED -> space.roomToExpand(inputBytes, total);
+                };
+        if (!fits) {
+            throw new ExceededException();
+        }
+    }
+
+    /** Records that the output so far was discarded. */
+    void reset() {
+        written.set(0);
+    }
+}
