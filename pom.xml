@@ -53,7 +53,7 @@
     <stave.tests>
       <!-- The library and the command line, except for memory exhaustion and the slowest classes. -->
       io/stave/*Test, io/stave/engine/**/*Test, io/stave/cache/*Test, io/stave/metrics/*Test, io/stave/spring/*Test,
-      io/stave/cli/**/*Test, io/stave/docs/*Test, io/stave/crash/byteman/*Test, **/*Properties,
+      io/stave/cli/**/*Test, io/stave/docs/*Test, io/stave/crash/byteman/*Test, io/stave/crashtest/*Test, **/*Properties,
       !**/DirectMemoryTest, !**/MemoryFailureTest, !**/SnapshotLimitsTest, !**/FullDiskTest, !**/RealDamageTest,
       !**/StatsFileTest, !**/KeyDirectoryProperties, !**/DeadRangeProperties, !**/ArgumentDecoderTest, !**/ConcurrentWriterTest,
       !**/LargeValuesTest, !**/TourTest, !**/TourProcessTest,
@@ -328,9 +328,10 @@
         <artifactId>maven-jar-plugin</artifactId>
         <version>3.4.2</version>
         <configuration>
-          <!-- The library jar leaves out the command line and the server. -->
+          <!-- The library jar leaves out the command line, the crash test kit and the server. -->
           <excludes>
             <exclude>io/stave/cli/**</exclude>
+            <exclude>io/stave/crashtest/**</exclude>
             <exclude>io/stave/server/**</exclude>
             <exclude>META-INF/services/com.alipay.*</exclude>
             <exclude>META-INF/services/org.slf4j.*</exclude>
@@ -345,7 +346,8 @@
         </configuration>
       </plugin>
 
-      <!-- Two runnable jars with their dependencies: the command line, and the command line plus the server. -->
+      <!-- Two runnable jars with their dependencies: the command line, and the command line plus the server.
+           The third is the crash test kit. -->
       <plugin>
         <artifactId>maven-assembly-plugin</artifactId>
         <version>3.7.1</version>
@@ -380,6 +382,21 @@
             </configuration>
           </execution>
           <execution>
+            <id>crashtest</id>
+            <phase>package</phase>
+            <goals>
+              <goal>single</goal>
+            </goals>
+            <configuration>
+              <descriptors>
+                <descriptor>src/main/package/crashtest.xml</descriptor>
+              </descriptors>
+              <archive>
+                <manifestEntries><Automatic-Module-Name>io.stave.crashtest</Automatic-Module-Name></manifestEntries>
+              </archive>
+            </configuration>
+          </execution>
+          <execution>
             <id>server</id>
             <phase>package</phase>
             <goals>
@@ -407,7 +424,7 @@
         <artifactId>maven-source-plugin</artifactId>
         <version>3.3.1</version>
         <configuration>
-          <excludes>io/stave/cli/**,io/stave/server/**</excludes>
+          <excludes>io/stave/cli/**,io/stave/crashtest/**,io/stave/server/**</excludes>
         </configuration>
         <executions>
           <execution>
@@ -942,7 +959,7 @@
               <doclint>all,-missing</doclint>
               <failOnWarnings>true</failOnWarnings>
               <quiet>true</quiet>
-              <sourceFileExcludes>io/stave/cli/**,io/stave/server/**</sourceFileExcludes>
+              <sourceFileExcludes>io/stave/cli/**,io/stave/crashtest/**,io/stave/server/**</sourceFileExcludes>
               <!-- See the compiler arguments. -->
               <additionalOptions>--add-reads io.stave=ALL-UNNAMED</additionalOptions>
               <notimestamp>true</notimestamp>

@@ -18,6 +18,7 @@
       <outputDirectory>/</outputDirectory>
       <excludes>
         <exclude>module-info.class</exclude>
+        <exclude>io/stave/crashtest/**</exclude>
         <exclude>io/stave/server/**</exclude>
         <exclude>META-INF/services/com.alipay.*</exclude>
         <exclude>META-INF/services/org.slf4j.*</exclude>

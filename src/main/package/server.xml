@@ -18,6 +18,7 @@
       <outputDirectory>/</outputDirectory>
       <excludes>
         <exclude>module-info.class</exclude>
+        <exclude>io/stave/crashtest/**</exclude>
       </excludes>
     </fileSet>
     <!-- Of what does not bring its own. -->

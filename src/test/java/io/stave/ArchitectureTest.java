@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
  *    +-----&gt; cli ----------+----------+
  * </pre>
  *
- * API, adapters and engine make up the library jar.
+ * API, adapters and engine make up the library jar. The crash test kit uses only the API, and nothing uses it.
  */
 class ArchitectureTest {
     private static final DescribedPredicate<JavaClass> API = resideInAPackage("io.stave");
@@ -47,6 +47,7 @@ class ArchitectureTest {
     private static final DescribedPredicate<JavaClass> ENGINE = resideInAPackage("io.stave.engine..");
     private static final DescribedPredicate<JavaClass> CLI = resideInAPackage("io.stave.cli..");
     private static final DescribedPredicate<JavaClass> SERVER = resideInAPackage("io.stave.server..");
+    private static final DescribedPredicate<JavaClass> CRASH_TEST = resideInAPackage("io.stave.crashtest..");
     private static final DescribedPredicate<JavaClass> LIBRARY =
             API.or(ADAPTERS).or(ENGINE);
 
@@ -73,11 +74,14 @@ class ArchitectureTest {
         layers = layers.layer("engine").definedBy(ENGINE);
         layers = layers.layer("cli").definedBy(CLI);
         layers = layers.layer("server").definedBy(SERVER);
+        layers = layers.layer("crashtest").definedBy(CRASH_TEST);
 
         layers = layers.whereLayer("API").mayOnlyAccessLayers("engine");
         layers = layers.whereLayer("engine").mayOnlyAccessLayers("API");
         layers = layers.whereLayer("adapters").mayOnlyAccessLayers("API");
         layers = layers.whereLayer("cli").mayOnlyAccessLayers("API", "engine");
+        layers = layers.whereLayer("crashtest").mayOnlyAccessLayers("API");
+        layers = layers.whereLayer("crashtest").mayNotBeAccessedByAnyLayer();
         layers.ensureAllClassesAreContainedInArchitecture().check(classes);
 
         forbid(API.and(not(STAVE)), ENGINE);
@@ -118,9 +122,10 @@ class ArchitectureTest {
 
     @Test
     void onlyTheServerOpensSockets() {
+        forbid(not(SERVER.or(CRASH_TEST)), nameMatching("java\\.net\\.URL")); // class loaders name their jars by URL
         forbid(
                 not(SERVER),
-                nameMatching("java\\.net\\.(.*Socket.*|.*URLConnection|URL|http\\..*)"
+                nameMatching("java\\.net\\.(.*Socket.*|.*URLConnection|http\\..*)"
                         + "|java\\.nio\\.channels\\..*(Socket|Datagram).*|javax\\.net\\..*"));
     }
 

@@ -35,7 +35,7 @@ class ReadmeExampleTest {
 
     private static String example() {
         List<Block> blocks = Pages.page("README.md").blocks("java");
-        assertEquals(1, blocks.size(), "the README has one Java example");
+        assertEquals(2, blocks.size(), "this example, and the one that CrashTestJarsIT runs");
         List<String> lines = blocks.get(0).lines();
 
         return String.join("\n", lines) + "\n";

@@ -3,7 +3,10 @@ package io.stave.crash.byteman;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import io.stave.crash.support.Scratch;
+import io.stave.crashtest.runner.Outcome;
+import io.stave.crashtest.runner.Report;
+import io.stave.crashtest.runner.Rule;
+import io.stave.crashtest.runner.Scratch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +39,7 @@ class BytemanCrashIT {
         Plan plan = new Plan(Rules.library(), System.getProperty("byteman"));
         System.out.println("Byteman suite: running " + plan.scope());
         Map<Rule, String> typeErrors = Rules.typeErrors(plan.rules());
-        Report report = new Report(plan, seed);
+        Report report = plan.report(seed);
         return Stream.concat(
                 plan.experiments().stream()
                         .map(each -> DynamicTest.dynamicTest(each.name(), () -> run(plan, each, typeErrors, report))),
@@ -44,11 +47,11 @@ class BytemanCrashIT {
     }
 
     private void run(Plan plan, Experiment experiment, Map<Rule, String> typeErrors, Report report) throws Exception {
-        List<String> errors = experiment.rules().stream()
+        List<String> errors = experiment.fault().rules().stream()
                 .filter(typeErrors::containsKey)
                 .map(typeErrors::get)
                 .toList();
-        Outcome outcome = errors.isEmpty() ? inject(experiment) : Outcome.notRun(experiment, errors);
+        Outcome outcome = errors.isEmpty() ? inject(experiment) : Outcome.notRun(experiment.fault(), errors);
         report.add(outcome);
         System.out.printf(
                 "[%d/%d] %s: %s%n",
@@ -64,7 +67,7 @@ class BytemanCrashIT {
     /** Keeps the files of a failed experiment as evidence. */
     private Outcome inject(Experiment experiment) throws Exception {
         Scratch scratch = Scratch.create("byteman");
-        Outcome outcome = Runner.run(experiment, scratch, seed);
+        Outcome outcome = SuiteRunner.run(experiment, scratch, seed);
         if (outcome.passed()) {
             scratch.delete();
         }

@@ -2,12 +2,15 @@ package io.stave.crash.byteman;
 
 import io.stave.TestDepth;
 import io.stave.crash.byteman.OperationWorkload.Operation;
-import io.stave.crash.byteman.Rule.Kind;
-import io.stave.crash.byteman.Rule.Phase;
+import io.stave.crashtest.runner.Fault;
+import io.stave.crashtest.runner.Report;
+import io.stave.crashtest.runner.Rule;
+import io.stave.crashtest.runner.Rule.Kind;
+import io.stave.crashtest.runner.Rule.Phase;
+import io.stave.crashtest.runner.RuleSet;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -23,6 +26,7 @@ final class Plan {
     private static final Pattern OPERATION = Pattern.compile("(\\w+)(?:@([1-9]\\d*))?");
 
     private final List<Rule> all;
+    private final RuleSet ruleSet;
     private final @Nullable String selector;
     private final List<Experiment> experiments = new ArrayList<>();
 
@@ -30,8 +34,9 @@ final class Plan {
     Plan(List<Rule> all, @Nullable String selector) {
         this.all = all;
         this.selector = selector;
-        List<Rule> targets = all.stream().filter(rule -> !isCompanion(rule)).toList();
-        List<Rule> chosen = selector == null ? TestDepth.some(targets, SAMPLE) : select(targets, selector);
+        this.ruleSet = new RuleSet(all);
+        List<Rule> targets = ruleSet.targets();
+        List<Rule> chosen = selector == null ? TestDepth.some(targets, SAMPLE) : ruleSet.select(selector);
         for (Rule rule : targets) {
             // Derived for unselected rules too, so that every run rejects an invalid setting.
             List<Experiment> own = experiments(rule);
@@ -54,68 +59,18 @@ final class Plan {
         int runs = rules.size() < 2 ? 0 : Integer.getInteger("stave.crash.delays", TestDepth.of(1, 2, 50));
         for (int run = 1; run <= runs; run++) {
             String name = rules.size() + " delays together, " + ending + (runs > 1 ? " #" + run : "");
-            experiments.add(new Experiment(name, rules, List.of(), Experiment.WORKLOAD, 1, Experiment.NOTHING, closes));
+            experiments.add(new Experiment(
+                    new Fault(name, rules, List.of()), Experiment.WORKLOAD, 1, Experiment.NOTHING, closes));
         }
-    }
-
-    private boolean isCompanion(Rule rule) {
-        return all.stream().anyMatch(other -> other.all("with").contains(rule.name()));
-    }
-
-    private List<Rule> select(List<Rule> targets, String names) {
-        if (selectsAll()) {
-            return targets;
-        }
-        List<Rule> named = (all.stream().anyMatch(rule -> rule.name().equals(names))
-                        ? Stream.of(names)
-                        : Arrays.stream(names.split(",")))
-                .flatMap(name -> matching(name.strip()).stream())
-                .toList();
-        return targets.stream()
-                .filter(rule ->
-                        named.contains(rule) || companions(rule).stream().anyMatch(named::contains))
-                .toList();
-    }
-
-    /**
-     * The rule with exactly this name if there is one, otherwise all whose name contains it or whose script it names.
-     */
-    private List<Rule> matching(String name) {
-        List<Rule> exact = all.stream().filter(rule -> rule.name().equals(name)).toList();
-        List<Rule> found = !exact.isEmpty()
-                ? exact
-                : all.stream()
-                        .filter(rule -> rule.name().toLowerCase(Locale.ROOT).contains(name.toLowerCase(Locale.ROOT))
-                                || rule.script().endsWith(name))
-                        .toList();
-        if (found.isEmpty()) {
-            throw new IllegalArgumentException("No Byteman rule matches '" + name + "'. The rules are:\n  "
-                    + String.join("\n  ", all.stream().map(Rule::name).toList()));
-        }
-        return found;
-    }
-
-    private boolean selectsAll() {
-        // Maven passes a bare -Dbyteman as "true", the java launcher as "".
-        return selector != null && (selector.isEmpty() || selector.equals("true"));
-    }
-
-    List<Rule> companions(Rule rule) {
-        return rule.all("with").stream()
-                .map(name -> all.stream()
-                        .filter(other -> other.name().equals(name))
-                        .findFirst()
-                        .orElseThrow(() -> rule.invalid("'with' names the unknown rule '" + name + "'")))
-                .toList();
     }
 
     private List<Experiment> experiments(Rule rule) {
         List<Rule> target = List.of(rule);
-        List<Rule> with = companions(rule);
+        List<Rule> with = ruleSet.companions(rule);
         if (rule.all("expect").isEmpty()) {
             String exception = rule.kind() == Kind.FAILURE ? Experiment.ANY : Experiment.NOTHING;
             boolean closes = rule.kind() == Kind.FAILURE || rule.phase() == Phase.CLOSE;
-            return List.of(new Experiment(rule.name(), target, with, Experiment.WORKLOAD, 1, exception, closes));
+            return List.of(new Experiment(ruleSet.fault(rule), Experiment.WORKLOAD, 1, exception, closes));
         }
         List<Experiment> expected = new ArrayList<>();
         for (String expectation : rule.all("expect")) {
@@ -133,7 +88,8 @@ final class Plan {
                 }
                 int hit = operation.group(2) == null ? 1 : Integer.parseInt(operation.group(2));
                 String name = rule.name() + " [" + word + ']';
-                expected.add(new Experiment(name, target, with, operation.group(1), hit, expect.group(1), true));
+                expected.add(
+                        new Experiment(new Fault(name, target, with), operation.group(1), hit, expect.group(1), true));
             }
         }
         return expected;
@@ -151,8 +107,9 @@ final class Plan {
     /** The rules that must fire. In a full run these are all rules, whether or not an experiment loads them. */
     List<Rule> rules() {
         return all.stream()
-                .filter(rule -> selectsAll()
-                        || experiments.stream().anyMatch(each -> each.rules().contains(rule)))
+                .filter(rule -> RuleSet.selectsAll(selector)
+                        || experiments.stream()
+                                .anyMatch(each -> each.fault().rules().contains(rule)))
                 .toList();
     }
 
@@ -165,5 +122,9 @@ final class Plan {
         return selector == null
                 ? "a SAMPLE of " + share + " (run all with: mvn verify -Dbyteman)"
                 : share + ", selected by '" + selector + "'";
+    }
+
+    Report report(long seed) {
+        return Report.ofSuite("Byteman suite: " + scope(), rules(), seed);
     }
 }

@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.crash.support.Scratch;
+import io.stave.crashtest.runner.Outcome;
+import io.stave.crashtest.runner.Rule;
+import io.stave.crashtest.runner.Scratch;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -68,7 +70,7 @@ class RulesCrashIT {
         Plan plan = new Plan(Rule.parse(Path.of("a.btm"), script), "true");
         Scratch scratch = Scratch.create("byteman");
         try {
-            return Runner.run(plan.experiments().get(0), scratch, 1);
+            return SuiteRunner.run(plan.experiments().get(0), scratch, 1);
         } finally {
             scratch.delete();
         }

@@ -4,6 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.crashtest.runner.Outcome;
+import io.stave.crashtest.runner.Report;
+import io.stave.crashtest.runner.Rule;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -97,7 +100,7 @@ class SuiteTest {
     @Test
     void ruleThatNoTestRunsFailsTheFullRun() {
         Plan plan = plan(rule("orphan", "# with: orphan", "killJVM()"), "true");
-        Report report = new Report(plan, 1);
+        Report report = plan.report(1);
         assertEquals(plan.rules(), report.notRun());
         assertTrue(report.render(Duration.ZERO).matches("(?s).*orphan.*NOT RUN.*FAILED: 0 of 1 rules fired.*"));
     }
@@ -105,9 +108,10 @@ class SuiteTest {
     @Test
     void reportShowsLostWritesAndHowToRepeatTheFailure() {
         Plan plan = plan(SCRIPT, "merge: a");
-        Report report = new Report(plan, 7);
+        Report report = plan.report(7);
         Experiment experiment = plan.experiments().get(0);
-        report.add(new Outcome(experiment, Set.copyOf(plan.rules()), 1200, OptionalLong.of(3), List.of("key 1")));
+        report.add(
+                new Outcome(experiment.fault(), Set.copyOf(plan.rules()), 1200, OptionalLong.of(3), List.of("key 1")));
         assertEquals("""
                 Byteman suite: 1 of 4 rules, selected by 'merge: a'
 

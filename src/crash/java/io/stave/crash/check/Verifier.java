@@ -3,7 +3,7 @@ package io.stave.crash.check;
 import io.stave.Options;
 import io.stave.RecoveryReport;
 import io.stave.Stave;
-import io.stave.crash.support.Scratch;
+import io.stave.crashtest.runner.Scratch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
-import io.stave.crash.support.Jvm;
-import io.stave.crash.support.Scratch;
+import io.stave.crashtest.runner.Jvm;
+import io.stave.crashtest.runner.Scratch;
 import io.stave.server.Main;
 import io.stave.server.backup.BackupRestorer;
 import io.stave.server.backup.S3Server;

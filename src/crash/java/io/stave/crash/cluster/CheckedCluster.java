@@ -1,7 +1,7 @@
 package io.stave.crash.cluster;
 
 import io.stave.crash.support.Namespace;
-import io.stave.crash.support.Scratch;
+import io.stave.crashtest.runner.Scratch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.stave.crash.cluster;
 
 import io.stave.crash.cluster.TestCluster.NodeEvent;
-import io.stave.crash.support.Jvm;
+import io.stave.crashtest.runner.Jvm;
 import io.stave.server.cluster.ClusterClient;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.service.MemberState;

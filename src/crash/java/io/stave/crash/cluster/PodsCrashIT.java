@@ -3,9 +3,9 @@ package io.stave.crash.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.stave.crash.support.Jvm;
 import io.stave.crash.support.Namespace;
-import io.stave.crash.support.Scratch;
+import io.stave.crashtest.runner.Jvm;
+import io.stave.crashtest.runner.Scratch;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

@@ -3,8 +3,8 @@ package io.stave.crash.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.stave.crash.support.Namespace;
-import io.stave.crash.support.Scratch;
 import io.stave.crash.support.TestNetwork;
+import io.stave.crashtest.runner.Scratch;
 import io.stave.server.Main;
 import io.stave.server.run.Server;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package io.stave.crash.cluster;
 
-import io.stave.crash.support.Jvm;
 import io.stave.crash.support.Namespace;
-import io.stave.crash.support.Scratch;
 import io.stave.crash.support.ServerConnection;
 import io.stave.crash.support.ServerConnection.Response;
 import io.stave.crash.support.TestNetwork;
+import io.stave.crashtest.runner.Jvm;
+import io.stave.crashtest.runner.Scratch;
 import io.stave.server.Main;
 import io.stave.server.cluster.ClusterBootstrap;
 import io.stave.server.cluster.ClusterClient;

@@ -2,9 +2,9 @@ package io.stave.crash.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.crash.support.Jvm;
 import io.stave.crash.support.Namespace;
-import io.stave.crash.support.Scratch;
+import io.stave.crashtest.runner.Jvm;
+import io.stave.crashtest.runner.Scratch;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.TestDepth;
-import io.stave.crash.support.Jvm;
-import io.stave.crash.support.Scratch;
+import io.stave.crashtest.runner.Jvm;
+import io.stave.crashtest.runner.Scratch;
 import io.stave.server.Main;
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.TestDepth;
-import io.stave.crash.support.Jvm;
-import io.stave.crash.support.Scratch;
 import io.stave.crash.support.ServerConnection;
 import io.stave.crash.support.ServerConnection.Request;
 import io.stave.crash.support.ServerConnection.Response;
+import io.stave.crashtest.runner.Jvm;
+import io.stave.crashtest.runner.Scratch;
 import io.stave.server.Main;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,11 +1,11 @@
 package io.stave.crash.cluster;
 
-import io.stave.crash.byteman.Rule;
-import io.stave.crash.support.Jvm;
 import io.stave.crash.support.Namespace;
 import io.stave.crash.support.ServerConnection;
 import io.stave.crash.support.TestNetwork;
 import io.stave.crash.support.Volume;
+import io.stave.crashtest.runner.Jvm;
+import io.stave.crashtest.runner.Rule;
 import io.stave.server.Main;
 import io.stave.server.cluster.ClusterBootstrap;
 import io.stave.server.cluster.ClusterClient;

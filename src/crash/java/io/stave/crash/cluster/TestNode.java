@@ -1,8 +1,8 @@
 package io.stave.crash.cluster;
 
-import io.stave.crash.support.Jvm;
-import io.stave.crash.support.Scratch;
 import io.stave.crash.support.Volume;
+import io.stave.crashtest.runner.Jvm;
+import io.stave.crashtest.runner.Scratch;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.cluster.node.NodeFile;
 import java.io.IOException;

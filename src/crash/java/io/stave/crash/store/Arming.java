@@ -1,13 +1,12 @@
 package io.stave.crash.store;
 
-/** Arms the Byteman rules of a child JVM. They test a system property, which rules on JDK classes can read too. */
+import io.stave.crashtest.runner.Rule;
+
+/** Arms the Byteman rules of a child JVM. */
 public final class Arming {
 
-    /** The property that is true while rules are armed. */
-    public static final String ARMED = "stave.crash.armed";
-
     /** JVM option that arms the rules before the store is opened. */
-    public static final String FROM_START = "-D" + ARMED + "=true";
+    public static final String FROM_START = "-D" + Rule.ARMED + "=true";
 
     private static final String CLOSE = "stave.crash.armOnClose";
 
@@ -25,7 +24,7 @@ public final class Arming {
     }
 
     public static void set(boolean armed) {
-        System.setProperty(ARMED, String.valueOf(armed));
+        System.setProperty(Rule.ARMED, String.valueOf(armed));
     }
 
     static void acknowledged(int writes) {

@@ -2,9 +2,9 @@ package io.stave.crash.store;
 
 import io.stave.Stave;
 import io.stave.cli.Main;
-import io.stave.crash.support.Jvm;
 import io.stave.crash.support.Namespace;
-import io.stave.crash.support.Scratch;
+import io.stave.crashtest.runner.Jvm;
+import io.stave.crashtest.runner.Scratch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,9 +2,9 @@ package io.stave.crash.store;
 
 import io.stave.crash.check.History;
 import io.stave.crash.check.Verifier;
-import io.stave.crash.support.Jvm;
 import io.stave.crash.support.Namespace;
 import io.stave.crash.support.Volume;
+import io.stave.crashtest.runner.Jvm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

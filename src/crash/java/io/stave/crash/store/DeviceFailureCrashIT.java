@@ -2,7 +2,7 @@ package io.stave.crash.store;
 
 import io.stave.TestDepth;
 import io.stave.crash.support.Namespace;
-import io.stave.crash.support.Scratch;
+import io.stave.crashtest.runner.Scratch;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Options;
 import io.stave.crash.store.LargeValueWorkload.Action;
-import io.stave.crash.support.Jvm;
-import io.stave.crash.support.Scratch;
+import io.stave.crashtest.runner.Jvm;
+import io.stave.crashtest.runner.Scratch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -11,7 +11,7 @@ import io.stave.Stave;
 import io.stave.StoreLockedException;
 import io.stave.TestDepth;
 import io.stave.cli.Main;
-import io.stave.crash.support.Jvm;
+import io.stave.crashtest.runner.Jvm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;

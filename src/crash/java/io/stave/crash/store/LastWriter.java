@@ -5,7 +5,7 @@ import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.WriteOptions;
-import io.stave.crash.support.Jvm;
+import io.stave.crashtest.runner.Jvm;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

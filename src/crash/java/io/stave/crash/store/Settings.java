@@ -105,7 +105,7 @@ public record Settings(
         return workload(0, 0, number, merging, durability, largeValues);
     }
 
-    Settings largeValues(boolean blobs) {
+    public Settings largeValues(boolean blobs) {
         return workload(writers, readers, clients, merging, durability, blobs);
     }
 

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Bank;
 import io.stave.Options;
 import io.stave.Stave;
-import io.stave.crash.support.Jvm;
+import io.stave.crashtest.runner.Jvm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

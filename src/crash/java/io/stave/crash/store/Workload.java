@@ -94,16 +94,17 @@ public final class Workload {
         }
         threads.add(new Thread(new Snapshotter(run), "snapshots"));
         if (run.settings.merging()) {
-            threads.add(new Thread(() -> merge(run), "merger"));
+            Runnable merge = PartialMerges.orFull(run.store, run.settings.journals());
+            threads.add(new Thread(() -> merge(run, merge), "merger"));
         }
         return threads;
     }
 
-    private static void merge(Run run) {
+    private static void merge(Run run, Runnable merge) {
         SplittableRandom random = new SplittableRandom(run.settings.seed());
         while (!run.ended()) {
             try {
-                run.store.merge();
+                merge.run();
             } catch (StoreFailedException e) {
                 run.stopped(e);
                 return;

@@ -3,6 +3,7 @@ package io.stave.crash.support;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.stave.crashtest.runner.Jvm;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

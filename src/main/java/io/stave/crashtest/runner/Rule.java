@@ -1,6 +1,5 @@
-package io.stave.crash.byteman;
+package io.stave.crashtest.runner;
 
-import io.stave.crash.store.Arming;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,23 +20,29 @@ public record Rule(Path script, String name, List<Setting> settings, String head
     /** Prefix of the line that a rule prints when it first fires. The rule's name follows. */
     public static final String FIRED = "FIRED ";
 
-    private static final Set<String> SETTINGS = Set.of("during", "hit", "every", "with", "expect", "fault");
+    /** The system property that is true while a child's rules are armed. Rules on JDK classes can read it too. */
+    public static final String ARMED = "stave.crash.armed";
+
+    /** Prefix of the lines that {@link #textCounting} prints. The rule's name follows. */
+    public static final String HIT = "HIT ";
+
+    private static final Set<String> SETTINGS = Set.of("during", "hit", "every", "with", "expect", "fault", "where");
     private static final Pattern SETTING = Pattern.compile("#\\s*([a-z]+):\\s*(.*)");
     private static final Pattern BODY = Pattern.compile("(?msi)(.*?)^IF\\s(.*?)\\sDO\\s(.*)");
     private static final Pattern DELAY = Pattern.compile("\\bdelay\\((.*)\\)");
     private static final Pattern THROW = Pattern.compile("(?i)\\bTHROW\\s+(?:new\\s+)?(?:\\w+\\.)*(\\w+)");
 
-    record Setting(String name, String value) {}
+    public record Setting(String name, String value) {}
 
     /** What a rule does. Anything but a kill or a delay counts as a failure. */
-    enum Kind {
+    public enum Kind {
         KILL,
         DELAY,
         FAILURE
     }
 
     /** The part of a store's life in which a rule is expected to fire. */
-    enum Phase {
+    public enum Phase {
         CREATE,
         RECOVERY,
         WORKLOAD,
@@ -45,7 +50,7 @@ public record Rule(Path script, String name, List<Setting> settings, String head
     }
 
     /** Parses a script. Rejects whatever would otherwise be ignored, such as a misspelled or misplaced setting. */
-    static List<Rule> parse(Path script, String text) {
+    public static List<Rule> parse(Path script, String text) {
         List<Rule> rules = new ArrayList<>();
         List<String> lines = new ArrayList<>();
         for (String line : text.lines().map(String::strip).toList()) {
@@ -122,35 +127,35 @@ public record Rule(Path script, String name, List<Setting> settings, String head
         }
     }
 
-    IllegalArgumentException invalid(String why) {
+    public IllegalArgumentException invalid(String why) {
         return new IllegalArgumentException(script + ": rule '" + name + "': " + why);
     }
 
     /** The values of a setting that may be repeated. */
-    List<String> all(String setting) {
+    public List<String> all(String setting) {
         return settings.stream()
                 .filter(each -> each.name().equals(setting))
                 .map(Setting::value)
                 .toList();
     }
 
-    Optional<String> setting(String setting) {
+    public Optional<String> setting(String setting) {
         return all(setting).stream().findFirst();
     }
 
-    Kind kind() {
+    public Kind kind() {
         if (action.contains("killJVM(")) {
             return Kind.KILL;
         }
         return DELAY.matcher(action).find() && !THROW.matcher(action).find() ? Kind.DELAY : Kind.FAILURE;
     }
 
-    Phase phase() {
+    public Phase phase() {
         return Phase.valueOf(setting("during").orElse("workload").toUpperCase(Locale.ROOT));
     }
 
     /** The injection point, for example {@code Merger.commit after merged}. */
-    String location() {
+    public String location() {
         String type = headerLine("(?:CLASS|INTERFACE) \\^?(?:\\w+\\.)*(\\S+)").orElse("?");
         String method = headerLine("METHOD (?:[^( ]+ )?([^( ]+).*").orElse("?");
         String point = headerLine("((?:AT|AFTER) .*)")
@@ -159,7 +164,7 @@ public record Rule(Path script, String name, List<Setting> settings, String head
                 .replaceFirst("^AFTER (CALL|INVOKE)", "after")
                 .replace("AT ENTRY", "entry")
                 .replace("AT EXIT", "exit");
-        return type + '.' + method + ' ' + point;
+        return setting("where").orElse(type + '.' + method + ' ' + point);
     }
 
     private Optional<String> headerLine(String regex) {
@@ -171,7 +176,7 @@ public record Rule(Path script, String name, List<Setting> settings, String head
     }
 
     /** A label for the fault that the action injects. */
-    String fault() {
+    public String fault() {
         Matcher delay = DELAY.matcher(action);
         Matcher thrown = THROW.matcher(action);
         return setting("fault").orElseGet(() -> switch (kind()) {
@@ -187,23 +192,36 @@ public record Rule(Path script, String name, List<Setting> settings, String head
     }
 
     /** Script text that fires exactly once: on the given hit after the child has armed it. */
-    String textFiringOnce(int hit) {
+    public String textFiringOnce(int hit) {
         // Not ==: Byteman's counter may skip a value when two threads increment it at once.
         return text(armed() + " >= " + hit + " AND flag(\"once " + name + "\")");
     }
 
     /** Script text that fires on every {@code period}th hit after the child has armed it. */
-    String textFiringEvery(int period) {
+    public String textFiringEvery(int period) {
         return text(armed() + " % " + period + " == 0");
     }
 
+    /** Script text that injects nothing, and prints a line for each of the first {@code max} hits once armed. */
+    public String textCounting(int max) {
+        return text(armed() + " <= " + max, print(HIT));
+    }
+
     private String armed() {
-        return "Boolean.getBoolean(\"" + Arming.ARMED + "\") AND (" + condition + ") AND incrementCounter(\"hits "
-                + name + "\")";
+        return "Boolean.getBoolean(\"" + ARMED + "\") AND (" + condition + ") AND incrementCounter(\"hits " + name
+                + "\")";
     }
 
     private String text(String when) {
-        String report = "flag(\"fired %s\") ? System.out.append(\"%s%s\\n\") : System.out".formatted(name, FIRED, name);
-        return "RULE " + name + '\n' + header + "IF " + when + "\nDO " + report + "; " + action + "\nENDRULE\n";
+        return text(when, "flag(\"fired " + name + "\") ? " + print(FIRED) + " : System.out; " + action);
+    }
+
+    private String text(String when, String actions) {
+        return "RULE " + name + '\n' + header + "IF " + when + "\nDO " + actions + "\nENDRULE\n";
+    }
+
+    /** Starts a new line, because the workload may have left one unfinished. */
+    private String print(String tag) {
+        return "System.out.append(\"\\n" + tag + name + "\\n\")";
     }
 }

@@ -1,35 +1,31 @@
 package io.stave.crash.byteman;
 
 import io.stave.RecoveryReport;
-import io.stave.crash.byteman.Rule.Kind;
-import io.stave.crash.byteman.Rule.Phase;
 import io.stave.crash.check.History;
 import io.stave.crash.check.Verifier;
 import io.stave.crash.store.Arming;
+import io.stave.crash.store.PartialMerges;
 import io.stave.crash.store.Run;
 import io.stave.crash.store.Settings;
 import io.stave.crash.store.Workload;
-import io.stave.crash.support.Jvm;
-import io.stave.crash.support.Scratch;
+import io.stave.crashtest.runner.Jvm;
+import io.stave.crashtest.runner.Outcome;
+import io.stave.crashtest.runner.Rule;
+import io.stave.crashtest.runner.Rule.Kind;
+import io.stave.crashtest.runner.Rule.Phase;
+import io.stave.crashtest.runner.Runner;
+import io.stave.crashtest.runner.Scratch;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.SplittableRandom;
-import java.util.stream.Collectors;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 
-/**
- * Runs one experiment: starts a child JVM with the rules, waits for them to fire, ends the child, and checks the
- * reopened store against the child's journals.
- */
-final class Runner {
+/** Runs one experiment of the suite, and checks the reopened store against the child's journals. */
+final class SuiteRunner extends Runner {
 
     /** A child that needs longer to write, close or exit is considered hung. */
     private static final Duration HANG_TIMEOUT = Duration.ofMinutes(2);
@@ -43,78 +39,46 @@ final class Runner {
     private static final String STORE_FAILED = "StoreFailedException";
 
     private final Experiment experiment;
-    private final Scratch scratch;
-    private final SplittableRandom random;
+
     private final History history = new History();
-    private final Set<Rule> fired = new HashSet<>();
-    private final List<String> problems = new ArrayList<>();
+
     private Settings settings;
 
-    private Runner(Experiment experiment, Scratch scratch, long seed) throws IOException {
+    private SuiteRunner(Experiment experiment, Scratch scratch, long seed) throws IOException {
+        super(experiment.fault(), scratch, seed);
         this.experiment = experiment;
-        this.scratch = scratch;
-        this.random = new SplittableRandom(seed ^ experiment.name().hashCode());
         this.settings = Settings.of(scratch.resolve("store"), scratch.directory("journals-1"), random.nextLong())
+                .largeValues(fault.targets().get(0).name().startsWith("blob"))
                 .compressed(random.nextBoolean() || Boolean.getBoolean("stave.crash.compressed"));
     }
 
     /** Runs an experiment, and leaves its store, journals and output in {@code scratch}. */
     static Outcome run(Experiment experiment, Scratch scratch, long seed) throws Exception {
-        Runner runner = new Runner(experiment, scratch, seed);
-        try {
-            runner.inject();
-            runner.verify();
-        } catch (AssertionError | RuntimeException e) {
-            runner.problems.add(e instanceof AssertionError ? e.getMessage() : stackTrace(e));
-        }
-        if (!runner.problems.isEmpty()) {
-            runner.problems.add("store, journals, rules.btm and child.log are in " + scratch.path());
-        }
-        return new Outcome(
-                experiment, runner.fired, runner.history.acknowledged(), runner.history.lost(), runner.problems);
+        Runner runner = new SuiteRunner(experiment, scratch, seed);
+        runner.inject();
+        return runner.outcome();
     }
 
-    private static String stackTrace(Throwable e) {
-        StringWriter text = new StringWriter();
-        e.printStackTrace(new PrintWriter(text));
-        return text.toString()
-                .lines()
-                .filter(line -> !line.matches("\\s+at (org\\.|java\\.base/).*"))
-                .collect(Collectors.joining("\n"));
+    @Override
+    protected long acknowledged() {
+        return history.acknowledged();
+    }
+
+    @Override
+    protected OptionalLong lost() {
+        return history.lost();
     }
 
     private boolean concurrent() {
         return experiment.operation().equals(Experiment.WORKLOAD);
     }
 
-    private void inject() throws Exception {
-        Phase phase = experiment.targets().stream()
-                .map(Rule::phase)
-                .min(Phase::compareTo)
-                .orElseThrow();
+    @Override
+    protected Jvm start(String agent) throws Exception {
+        Phase phase = fault.phase();
         if (phase == Phase.RECOVERY) {
             leaveCrashedStore();
         }
-        try (Jvm child = start(phase)) {
-            try {
-                if (concurrent()) {
-                    checkWorkload(child, drive(child));
-                } else if (child.join(HANG_TIMEOUT) != 0) {
-                    problems.add("the operation did not behave as expected:\n" + child.output());
-                }
-            } finally {
-                child.kill();
-                Files.writeString(scratch.resolve("child.log"), String.join("\n", child.lines("")) + '\n');
-                recordFired(child);
-            }
-        }
-    }
-
-    private Jvm start(Phase phase) throws Exception {
-        StringBuilder script = new StringBuilder();
-        experiment.targets().forEach(rule -> script.append(scheduled(rule)));
-        experiment.companions().forEach(rule -> script.append(rule.text()));
-        String agent = Rules.agentOption(script.toString(), scratch.path());
         if (!concurrent()) {
             List<String> arguments = new ArrayList<>(List.of(experiment.operation(), experiment.exception()));
             arguments.addAll(settings.toArguments());
@@ -124,38 +88,44 @@ final class Runner {
         String arming =
                 switch (phase) {
                     case CREATE, RECOVERY -> Arming.FROM_START;
-                    case WORKLOAD -> is(Kind.DELAY) ? Arming.FROM_START : Arming.afterWrites(random.nextInt(20, 400));
+                    case WORKLOAD ->
+                        fault.is(Kind.DELAY) ? Arming.FROM_START : Arming.afterWrites(random.nextInt(20, 400));
                     case CLOSE -> Arming.ON_CLOSE;
                 };
-        return Jvm.start(Workload.class, List.of(agent, arming), settings.toArguments());
-    }
-
-    private boolean is(Kind kind) {
-        return experiment.targets().get(0).kind() == kind;
-    }
-
-    /** The rule's script text, with the hits on which it fires drawn from the seed. */
-    private String scheduled(Rule rule) {
-        if (rule.kind() == Kind.DELAY || rule.setting("every").isPresent()) {
-            int period = Integer.parseInt(rule.setting("every").orElse("1"));
-            return rule.textFiringEvery(random.nextInt((period + 1) / 2, 2 * period));
+        List<String> options = new ArrayList<>(List.of(agent, arming));
+        if (fault.is(Kind.KILL) && phase == Phase.WORKLOAD) {
+            options.add(PartialMerges.OPTION);
         }
-        int lastHit = Integer.parseInt(rule.setting("hit").orElse("1"));
-        return rule.textFiringOnce(concurrent() ? random.nextInt(1, lastHit + 1) : experiment.hit());
+        return Jvm.start(Workload.class, options, settings.toArguments());
+    }
+
+    @Override
+    protected int hit(Rule rule) {
+        return concurrent() ? super.hit(rule) : experiment.hit();
+    }
+
+    @Override
+    protected void drive(Jvm child) throws InterruptedException {
+        if (concurrent()) {
+            checkWorkload(child, driveWorkload(child));
+        } else if (child.join(HANG_TIMEOUT) != 0) {
+            problems.add("the operation did not behave as expected:\n" + child.output());
+        }
+        requireFired(child);
     }
 
     /** Lets the workload run into the rules and ends it, unless a rule already has. Returns its exit code. */
-    private int drive(Jvm child) throws InterruptedException {
+    private int driveWorkload(Jvm child) throws InterruptedException {
         if (!child.waitUntil(HANG_TIMEOUT, () -> child.printed(Run.WARMED_UP) || child.printed(Run.STOPPED))
                 && !child.hasEnded()) {
             throw new AssertionError("the workload hangs:\n" + child.output());
         }
-        List<Rule> due = experiment.targets().stream()
+        List<Rule> due = fault.targets().stream()
                 .filter(rule -> rule.phase() != Phase.CLOSE)
                 .toList();
         boolean reached = child.waitUntil(FIRE_TIMEOUT, () -> due.stream().allMatch(rule -> hasFired(child, rule)));
         if (reached && !due.isEmpty()) {
-            if (is(Kind.KILL)) {
+            if (fault.is(Kind.KILL)) {
                 return child.join(HANG_TIMEOUT);
             }
             if (experiment.exception().equals(STORE_FAILED)) {
@@ -192,36 +162,31 @@ final class Runner {
         }
         child.lines(Run.VIOLATION).stream().limit(5).forEach(line -> problems.add("while running: " + line));
         boolean killedByRule =
-                is(Kind.KILL) && hasFired(child, experiment.targets().get(0));
+                fault.is(Kind.KILL) && hasFired(child, fault.targets().get(0));
         int expectedExit = killedByRule ? Jvm.KILLED_BY_RULE : experiment.closes() ? 0 : Jvm.KILLED;
-        boolean failedToOpen = is(Kind.FAILURE) && exit == Workload.NOT_OPENED;
+        boolean failedToOpen = fault.is(Kind.FAILURE) && exit == Workload.NOT_OPENED;
         if (exit != expectedExit && !failedToOpen) {
             problems.add("the child exited with " + exit + " instead of " + expectedExit + ":\n" + child.output());
         }
     }
 
-    private static boolean hasFired(Jvm child, Rule rule) {
-        return child.lines(Rule.FIRED).contains(Rule.FIRED + rule.name());
-    }
-
-    private void recordFired(Jvm child) {
-        for (Rule rule : experiment.rules()) {
-            if (hasFired(child, rule)) {
-                fired.add(rule);
-            } else {
+    private void requireFired(Jvm child) {
+        for (Rule rule : fault.rules()) {
+            if (!hasFired(child, rule)) {
                 problems.add("rule '" + rule.name() + "' never fired: check its condition, and that the "
                         + "'during' phase reaches " + rule.location());
             }
         }
     }
 
-    private void verify() throws IOException {
+    @Override
+    protected void verify() throws IOException {
         history.absorb(settings.journals(), History.NO_CUT);
         RecoveryReport recovery = Verifier.verify(settings.store(), settings.options(), history);
         if (!concurrent() && !experiment.exception().equals(STORE_FAILED) && !recovery.clean()) {
             problems.add("the store survived the fault but did not close cleanly: " + recovery.describe());
         }
-        boolean mayBeEmpty = experiment.targets().get(0).phase() == Phase.CREATE;
+        boolean mayBeEmpty = fault.targets().get(0).phase() == Phase.CREATE;
         if (history.acknowledged() == 0 && !mayBeEmpty) {
             problems.add("no write was acknowledged, so the run proves nothing");
         }

@@ -1,4 +1,4 @@
-package io.stave.crash.support;
+package io.stave.crashtest.runner;
 
 import java.io.BufferedReader;
 import java.io.IOException;

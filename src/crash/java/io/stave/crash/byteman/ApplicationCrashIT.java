@@ -1,0 +1,200 @@
+package io.stave.crash.byteman;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Codec;
+import io.stave.Stave;
+import io.stave.StaveException;
+import io.stave.TypedStave;
+import io.stave.crashtest.CrashTest;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests {@link CrashTest} as an application uses it. */
+class ApplicationCrashIT {
+
+    private static final String DIRECTORY = "stave.crash.dir";
+    private static final CrashTest.Check ANYTHING = (store, done) -> {};
+
+    private final PrintStream out = System.out;
+    private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
+    private final String defaultDirectory = System.getProperty(DIRECTORY, "target/crash");
+    private final Set<ProcessHandle> otherChildren =
+            ProcessHandle.current().children().collect(Collectors.toSet());
+
+    @TempDir
+    Path directory;
+
+    @BeforeEach
+    void redirect() {
+        System.setProperty(DIRECTORY, directory.toString());
+        System.setOut(new PrintStream(printed, true, UTF_8));
+    }
+
+    @AfterEach
+    void noChildIsLeft() {
+        System.setProperty(DIRECTORY, defaultDirectory);
+        System.setOut(out);
+        out.print(printed.toString(UTF_8));
+        assertTrue(ProcessHandle.current().children().allMatch(otherChildren::contains));
+    }
+
+    private static TypedStave<String, String> strings(Stave store) {
+        return store.typed(Codec.STRING, Codec.STRING);
+    }
+
+    static void pair(Stave store, Consumer<String> done) {
+        strings(store).put("a", "1");
+        strings(store).put("b", "1");
+    }
+
+    private static void bothOrNeither(Stave store, List<String> done) {
+        assertEquals(strings(store).get("a"), strings(store).get("b"));
+    }
+
+    private static String failure(CrashTest test, CrashTest.Check check) {
+        return assertThrows(AssertionError.class, () -> test.verify(check)).getMessage();
+    }
+
+    private static void assertFinds(String regex, Object text) {
+        assertTrue(Pattern.compile(regex).matcher(text.toString()).find(), text::toString);
+    }
+
+    @Test
+    void soundWorkloadPassesEveryKindOfFaultAndLeavesNothing() throws IOException {
+        CrashTest.of((store, done) -> {
+                    for (int i = 0; i < 30; i++) {
+                        String id = "\u00e9\\n\n" + i;
+                        store.transaction(tx -> {
+                            tx.put(strings(store), id, "order");
+                            tx.put(strings(store), id + "/index", "order");
+                            return null;
+                        });
+                        done.accept(id);
+                        System.out.print("no newline");
+                    }
+                })
+                .verify((store, done) -> {
+                    done.forEach(id -> assertEquals("order", strings(store).get(id)));
+                    assertTrue(Set.of(0L, 2L).contains(store.stats().keys() - 2L * done.size()));
+                });
+
+        for (String kind : List.of(
+                "after write",
+                "batch: last",
+                "roll:",
+                "seal:",
+                "hint:",
+                "merge:",
+                "close:",
+                "recovery:",
+                "create:",
+                "fsync fails",
+                "write fails")) {
+            assertFinds("(?m)^" + kind + ".* yes .* ok$", printed);
+        }
+        assertFinds("snapshot: captured .* NO .* not reached", printed);
+        try (Stream<Path> files = Files.list(directory)) {
+            assertEquals(List.of(), files.toList());
+        }
+    }
+
+    @Test
+    void asynchronousWritesAreKilledToo() {
+        CrashTest test = CrashTest.of((store, done) -> {
+            CompletableFuture<Long> last = store.putAsync(new byte[] {'a'}, new byte[1]);
+            for (int i = 0; i < 5; i++) {
+                last = last.thenCompose(version -> store.putAsync(new byte[] {'b'}, new byte[1]));
+            }
+            last.join();
+        });
+        assertFinds("FAILED after write 1", failure(test.only("after write 1"), ApplicationCrashIT::bothOrNeither));
+    }
+
+    @Test
+    void swallowedStoreExceptionIsFound() {
+        CrashTest test = CrashTest.of((store, done) -> {
+            try {
+                strings(store).put("a", "1");
+            } catch (StaveException e) {
+                // The bug.
+            }
+            done.accept("a");
+        });
+        assertFinds(
+                "(?s)FAILED group commit.*the last write began\\s+at [^\n]*swallowedStoreException",
+                failure(
+                        test.only("leader throws"),
+                        (store, done) -> assertEquals(done.size(), store.stats().keys())));
+    }
+
+    @Test
+    void ruleForAnApplicationClassFiresAndAStaleOneIsRejected() throws IOException {
+        String rule = "RULE mine\nCLASS " + getClass().getName()
+                + "\nMETHOD %s\nAFTER CALL put\nIF TRUE\nDO killJVM()\nENDRULE\n";
+        Path script = Files.writeString(directory.resolve("mine.btm"), rule.formatted("pair"));
+        CrashTest test = CrashTest.of(ApplicationCrashIT::pair).rules(script).only("mine.btm");
+        assertFinds("FAILED mine", failure(test, ApplicationCrashIT::bothOrNeither));
+
+        Files.writeString(script, rule.formatted("renamed"));
+        assertFinds("matches no code", assertThrows(IllegalArgumentException.class, () -> test.verify(ANYTHING)));
+    }
+
+    @Test
+    void runThatProvesNothingFails() {
+        assertFinds(
+                "no fault fired", failure(CrashTest.of(ApplicationCrashIT::pair).only("snapshot:"), ANYTHING));
+        assertFinds("wrote nothing", failure(CrashTest.of((store, done) -> store.sync()), ANYTHING));
+    }
+
+    @Test
+    void workloadThatHangsThrowsOrExitsIsReportedAsThat() {
+        assertFinds(
+                "(?s)the workload hangs.*thread main",
+                failure(
+                        CrashTest.of((store, done) -> Thread.currentThread().join())
+                                .timeout(Duration.ofSeconds(1)),
+                        ANYTHING));
+        assertFinds(
+                "the workload threw .*NumberFormatException.*oops",
+                failure(
+                        CrashTest.of((store, done) -> Integer.parseInt(System.getProperty("n")))
+                                .jvmOptions("-Dn=oops"),
+                        ANYTHING));
+        assertFinds("exited with 0 before", failure(CrashTest.of((store, done) -> System.exit(0)), ANYTHING));
+    }
+
+    @Test
+    void optionsApplyToTheWorkload() {
+        CrashTest.of((store, done) -> store.put(new byte[1], new byte[5000]))
+                .options(options -> options.blobThreshold(2000))
+                .only("blob: referenced")
+                .verify((store, done) -> assertEquals(5000, store.get(new byte[1]).length));
+    }
+
+    @Test
+    void workloadThatCapturesTheTestIsRejected() {
+        CrashTest test = CrashTest.of((store, done) -> done.accept(directory.toString()));
+        assertFinds(
+                "captures an instance of .*ApplicationCrashIT",
+                assertThrows(IllegalArgumentException.class, () -> test.verify(ANYTHING)));
+    }
+}

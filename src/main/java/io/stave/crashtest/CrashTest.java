@@ -1,0 +1,150 @@
+package io.stave.crashtest;
+
+import io.stave.Options;
+import io.stave.Stave;
+import java.io.IOException;
+import java.io.Serializable;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+
+/**
+ * Tests that an application's data stays consistent when its process is killed or its disk fails.
+ *
+ * <pre>{@code
+ * CrashTest.of((store, done) -> {
+ *     new Shop(store).order("order-1");
+ *     done.accept("order-1");
+ * }).verify((store, done) -> assertTrue(new Shop(store).orders().containsAll(done)));
+ * }</pre>
+ *
+ * <p>For each fault, the workload runs on a new store in a child JVM under Byteman; then the store is reopened and
+ * checked. The faults are a kill after each write, and kills and I/O failures inside the store. A kill does not lose
+ * the page cache, so it cannot show what a power cut does to writes that were not fsynced.
+ *
+ * <p>Call {@link #verify} from a JUnit test. Instances are not thread-safe.
+ *
+ * @since 0.5
+ */
+public final class CrashTest {
+
+    /** The application code under test. It is serialized, so a lambda must not use the test's instance members. */
+    @FunctionalInterface
+    public interface Workload extends Serializable {
+        /**
+         * Writes to an empty store, and returns when all its threads and asynchronous writes have finished. Several
+         * child JVMs run at once. After an I/O failure it may handle the store's exception, rethrow it, or wrap it.
+         *
+         * @param done reports, from any thread, an operation that must now survive a crash
+         */
+        void run(Stave store, Consumer<String> done) throws Exception;
+    }
+
+    /** The application's invariants. Runs on the test's thread. */
+    @FunctionalInterface
+    public interface Check {
+        /**
+         * Throws if the reopened store is inconsistent.
+         *
+         * @param done what the workload had reported, in order. The store may also hold operations that were in flight
+         */
+        void run(Stave store, List<String> done) throws Exception;
+    }
+
+    /** Adjusts the store's options. It is serialized like a {@link Workload}. */
+    @FunctionalInterface
+    public interface Configuration extends UnaryOperator<Options>, Serializable {}
+
+    private final Workload workload;
+    private final List<Path> scripts = new ArrayList<>();
+    private final List<String> jvmOptions = new ArrayList<>();
+    private Configuration configuration = options -> options;
+    private Duration timeout = Duration.ofSeconds(30);
+    private String selector = "";
+
+    private CrashTest(Workload workload) {
+        this.workload = Objects.requireNonNull(workload, "workload");
+    }
+
+    /** Returns a test of the workload under all faults. */
+    public static CrashTest of(Workload workload) {
+        return new CrashTest(workload);
+    }
+
+    /** Sets the options for the workload and the check, starting from the defaults with segments of 64 KiB. */
+    public CrashTest options(Configuration configuration) {
+        this.configuration = Objects.requireNonNull(configuration, "configuration");
+        return this;
+    }
+
+    /** Adds each rule of a Byteman script as a fault. A rule that does not compile or matches no code is rejected. */
+    public CrashTest rules(Path script) {
+        scripts.add(Objects.requireNonNull(script, "script"));
+        return this;
+    }
+
+    /** Adds options for the child JVMs, such as the system properties that the workload needs. */
+    public CrashTest jvmOptions(String... options) {
+        jvmOptions.addAll(List.of(options));
+        return this;
+    }
+
+    /** Sets how long one run of the workload may take before it is reported as hung. The default is 30 seconds. */
+    public CrashTest timeout(Duration timeout) {
+        if (timeout.isNegative() || timeout.isZero() || timeout.compareTo(Duration.ofDays(1)) > 0) {
+            throw new IllegalArgumentException("the timeout must be positive and at most a day, got " + timeout);
+        }
+        this.timeout = timeout;
+        return this;
+    }
+
+    /**
+     * Selects faults by name, name fragment or script, separated by commas: {@code "after write,fail.btm"}. The system
+     * property {@code byteman} overrides this.
+     */
+    public CrashTest only(String faults) {
+        this.selector = Objects.requireNonNull(faults, "faults");
+        return this;
+    }
+
+    /**
+     * Runs the workload and the check without a fault, then under each fault, and prints a table of the results. The
+     * system property {@code stave.crash.seed} repeats the choices of an earlier run. Stores that fail are kept under
+     * {@code target/crash}, or {@code stave.crash.dir}.
+     *
+     * @throws AssertionError if the check fails, the workload hangs, throws or writes nothing, or no fault fires
+     * @throws IllegalArgumentException if the workload is not serializable, a rule is invalid, or a selector matches
+     *     nothing
+     * @throws IllegalStateException if Byteman is not on the class path, or the thread is interrupted
+     * @throws UncheckedIOException if a script cannot be read or the stores' directory cannot be written
+     */
+    public void verify(Check check) {
+        Objects.requireNonNull(check, "check");
+        Application application = new Application(workload, configuration, List.copyOf(jvmOptions), timeout);
+        long seed = Long.getLong("stave.crash.seed", System.nanoTime());
+        try {
+            new Campaign(application, check, Faults.load(scripts, application.classPath()), seed)
+                    .run(testName(), System.getProperty("byteman", selector));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("the crash test was interrupted", e);
+        }
+    }
+
+    /** The running test as Maven selects it: the innermost method that was invoked by reflection. */
+    private static String testName() {
+        StackTraceElement test = Arrays.stream(new Throwable().getStackTrace())
+                .takeWhile(frame -> !frame.getClassName().startsWith("jdk.internal.reflect."))
+                .reduce((inner, outer) -> outer)
+                .orElseThrow();
+        return test.getClassName() + '#' + test.getMethodName();
+    }
+}

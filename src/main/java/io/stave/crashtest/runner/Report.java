@@ -1,0 +1,166 @@
+package io.stave.crashtest.runner;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/** Collects the outcomes of a run and renders them as a table with a row per rule. */
+public final class Report {
+
+    private static final List<String> COLUMNS = List.of("RULE", "WHERE", "FAULT", "FIRED", "ACKED", "LOST", "RESULT");
+
+    /** One bug in an application fails under most faults, so only this many failures are described. */
+    public static final int MAX_APPLICATION_FAILURES = 3;
+
+    private final String title;
+    private final List<Rule> rules;
+    private final String command;
+    private final boolean suite;
+    private final long seed;
+    private final List<Outcome> outcomes = new ArrayList<>();
+
+    private Report(String title, List<Rule> rules, String command, long seed, boolean suite) {
+        this.title = title;
+        this.rules = rules;
+        this.command = command;
+        this.seed = seed;
+        this.suite = suite;
+    }
+
+    /** For Stave's own suite, in which every rule must fire and lost writes are counted. */
+    public static Report ofSuite(String title, List<Rule> rules, long seed) {
+        return new Report(title, rules, "mvn verify", seed, true);
+    }
+
+    /** For an application's test, which need not reach every rule, and whose own check decides what is lost. */
+    public static Report ofApplication(String test, List<Rule> rules, long seed) {
+        return new Report("Crash test: " + test, rules, "mvn test -Dtest='" + test + "'", seed, false);
+    }
+
+    public List<Outcome> failures() {
+        return outcomes.stream().filter(outcome -> !outcome.passed()).toList();
+    }
+
+    public boolean passed() {
+        return failures().isEmpty() && notRun().isEmpty() && outcomes.stream().anyMatch(Outcome::injected);
+    }
+
+    public void add(Outcome outcome) {
+        outcomes.add(outcome);
+    }
+
+    /** The rules that no test has loaded. */
+    public List<Rule> notRun() {
+        return rules.stream().filter(rule -> outcomesOf(rule).isEmpty()).toList();
+    }
+
+    private List<Outcome> outcomesOf(Rule rule) {
+        return outcomes.stream()
+                .filter(outcome -> outcome.fault().rules().contains(rule))
+                .toList();
+    }
+
+    /** What went wrong in a test, and the command that repeats it. */
+    public String describeFailure(Outcome outcome) {
+        List<Rule> targets = outcome.fault().targets();
+        String selector = targets.stream().map(Rule::name).collect(Collectors.joining(","));
+        return "FAILED " + outcome.fault().name() + "\n  "
+                + String.join("\n", outcome.problems()).replace("\n", "\n  ")
+                + "\n  repeat with: " + command + " -Dbyteman='" + selector + "' -Dstave.crash.seed=" + seed;
+    }
+
+    public String render(Duration elapsed) {
+        List<List<String>> rows = new ArrayList<>(List.of(COLUMNS));
+        rules.forEach(rule -> rows.add(row(rule)));
+        StringBuilder text = new StringBuilder(title + "\n\n" + table(rows) + '\n');
+        List<Outcome> failed = failures();
+        long passed = outcomes.stream()
+                .filter(outcome -> outcome.passed() && outcome.injected())
+                .count();
+        failed.stream()
+                .limit(suite ? failed.size() : MAX_APPLICATION_FAILURES)
+                .forEach(outcome -> text.append(describeFailure(outcome)).append("\n\n"));
+        text.append(String.format(
+                Locale.ROOT,
+                "%s: %d of %d rules fired, %d of %d tests passed, %s writes acknowledged%s (%d s, seed %d)\n",
+                passed() ? "PASSED" : "FAILED",
+                rules.stream().filter(this::fired).count(),
+                rules.size(),
+                passed,
+                passed + failed.size(),
+                acknowledged(outcomes),
+                suite ? ", " + lost(outcomes) + " lost" : "",
+                elapsed.toSeconds(),
+                seed));
+        return text.toString();
+    }
+
+    private List<String> row(Rule rule) {
+        List<Outcome> own = outcomesOf(rule);
+        List<Rule> companions = own.stream()
+                .map(Outcome::fault)
+                .filter(each -> each.targets().contains(rule))
+                .flatMap(each -> each.companions().stream())
+                .distinct()
+                .toList();
+        String fault = companions.isEmpty()
+                ? rule.fault()
+                : companions.stream().map(Rule::fault).collect(Collectors.joining(" + "));
+
+        return List.of(
+                rule.name(),
+                rule.location(),
+                fault,
+                fired(rule) ? "yes" : "NO",
+                acknowledged(own),
+                suite ? lost(own) : "-",
+                result(own));
+    }
+
+    private static String result(List<Outcome> own) {
+        if (own.isEmpty()) {
+            return "NOT RUN";
+        }
+        if (!own.stream().allMatch(Outcome::passed)) {
+            return "FAILED";
+        }
+        return own.stream().anyMatch(Outcome::injected) ? "ok" : "not reached";
+    }
+
+    private boolean fired(Rule rule) {
+        return outcomes.stream().anyMatch(outcome -> outcome.fired().contains(rule) && (suite || outcome.injected()));
+    }
+
+    private static String acknowledged(List<Outcome> some) {
+        return String.format(
+                Locale.ROOT,
+                "%,d",
+                some.stream().mapToLong(Outcome::acknowledged).sum());
+    }
+
+    /** A question mark means that a store could not be checked, so zero would be a false claim. */
+    private static String lost(List<Outcome> some) {
+        long lost = some.stream().mapToLong(outcome -> outcome.lost().orElse(0)).sum();
+        boolean unknown = some.isEmpty()
+                || some.stream().anyMatch(outcome -> outcome.lost().isEmpty());
+        return lost == 0 && unknown ? "?" : String.format(Locale.ROOT, "%,d", lost);
+    }
+
+    private static String table(List<List<String>> rows) {
+        StringBuilder format = new StringBuilder();
+        for (String title : COLUMNS) {
+            int column = COLUMNS.indexOf(title);
+            int width = rows.stream()
+                    .mapToInt(row -> row.get(column).length())
+                    .max()
+                    .orElseThrow();
+            boolean numeric = title.equals("ACKED") || title.equals("LOST");
+            format.append(numeric ? "%" : "%-").append(width).append("s  ");
+        }
+        return rows.stream()
+                .map(row -> format.toString().formatted(row.toArray()).stripTrailing() + '\n')
+                .collect(Collectors.joining());
+    }
+}
