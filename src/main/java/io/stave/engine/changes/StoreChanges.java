@@ -97,9 +97,7 @@ public final class StoreChanges implements Changes {
         if (!start.store().equals(store.id)) {
             throw new ChangesLostException(start.position(), "the token is from another store, " + start.store());
         }
-        if (!store.source.eventually(() -> store.source.visible() >= start.witness())) {
-            throw otherHistory(start.witness());
-        }
+        awaitVisible(start.witness());
         checkSameHistory(store.source, start.witness(), start.epoch());
         follow();
         checkComplete(Math.max(start.position(), start.baseline()));
@@ -119,6 +117,23 @@ public final class StoreChanges implements Changes {
 
     private long completeFrom() {
         return deletes ? store.source.from() : 0;
+    }
+
+    /** Only a wait that ran to its timeout shows that the version does not exist, so an interrupt restarts it (I13). */
+    private void awaitVisible(long version) {
+        boolean interrupted = false;
+        try {
+            while (!store.source.eventually(() -> store.source.visible() >= version)) {
+                if (!Thread.interrupted()) {
+                    throw otherHistory(version);
+                }
+                interrupted = true;
+            }
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
     }
 
     /** Throws unless this version was written in this epoch. */

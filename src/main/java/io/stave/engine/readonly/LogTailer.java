@@ -1,6 +1,7 @@
 package io.stave.engine.readonly;
 
 import io.stave.CorruptionException;
+import io.stave.engine.common.Pause;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.RecordFormat;
@@ -22,7 +23,6 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * Tails the unsealed segments of a live writer to find how far they are synced (I4). {@link UnsealedLog} is the
@@ -186,7 +186,7 @@ public final class LogTailer {
                     unsealed.markSynced(searchSyncMarkers(file, unsealed, thorough));
                     return;
                 }
-                LockSupport.parkNanos(PAUSE_NANOS);
+                Pause.uninterruptibly(PAUSE_NANOS);
                 if (look > 1) {
                     unsealed.walkAgain();
                 }

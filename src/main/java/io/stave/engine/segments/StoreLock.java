@@ -3,6 +3,7 @@ package io.stave.engine.segments;
 import io.stave.CorruptionException;
 import io.stave.FormatVersionException;
 import io.stave.StoreLockedException;
+import io.stave.engine.common.Pause;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
@@ -22,7 +23,6 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Properties;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,7 +78,7 @@ public final class StoreLock implements Closeable {
         Closeable lock = directory.tryLock(LOCK);
         for (int attempt = 1; lock == null && attempt < ATTEMPTS; attempt++) {
             // A reader may hold the lock briefly to test whether it is free.
-            LockSupport.parkNanos(PAUSE_NANOS);
+            Pause.uninterruptibly(PAUSE_NANOS);
             lock = directory.tryLock(LOCK);
         }
         if (lock == null) {
@@ -164,7 +164,7 @@ public final class StoreLock implements Closeable {
             }
             // A new holder may not have written OWNER yet, which can take a while on a busy machine.
             before = now;
-            LockSupport.parkNanos(PAUSE_NANOS);
+            Pause.uninterruptibly(PAUSE_NANOS);
         }
         return false;
     }

@@ -173,6 +173,23 @@ class StoreLockTest {
         }
     }
 
+    /** With the flag set, every pause would return at once, and the reader would give up before OWNER is written. */
+    @Test
+    void interruptedReaderStillPausesForTheOwnerFile() throws IOException {
+        Manifest manifest = Manifest.first(new StoreId(1, 2), new StoreSecret(3, 4));
+        ManifestFile.install(directory, manifest);
+        try (StoreLock successor = StoreLock.acquire(directory)) {
+            directory.damage("OWNER", new byte[0]);
+            Thread.currentThread().interrupt();
+            long start = System.nanoTime();
+            boolean abandoned = StoreLock.isAbandoned(directory, manifest, true);
+            assertTrue(Thread.interrupted());
+            assertFalse(abandoned, successor::toString);
+            // Only a lower bound, which a slow machine cannot violate.
+            assertTrue(System.nanoTime() - start >= 200_000_000L, "gave up early");
+        }
+    }
+
     /** A container may have no process that reaps killed children. */
     @Test
     void zombieProcessHasNoStartTime() throws Exception {
