@@ -24,6 +24,7 @@ import io.stave.WriteOptions;
 import io.stave.engine.backup.Restore;
 import io.stave.engine.blob.BlobCommit;
 import io.stave.engine.changes.StoreChanges;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.common.RecoverableErrors.Work;
@@ -34,7 +35,6 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.range.Timeline;
 import io.stave.engine.read.PointReads;
-import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.write.PutExpiry;
 import io.stave.engine.write.Write;
 import io.stave.engine.write.Write.Condition;
@@ -89,13 +89,12 @@ public final class Engine extends AbstractStoreReader implements Stave {
      * @param inline whether background work runs on the calling threads, which makes simulations deterministic
      */
     public static Stave open(StoreDirectory directory, Options options, boolean inline) {
-        return open(directory, options, inline, KeydirLoad.EAGER_KEYS);
+        return open(directory, options, EngineSettings.of(inline));
     }
 
-    /** Tests pass a low {@code eagerKeys} to have a small store loaded in the background. */
-    public static Stave open(StoreDirectory directory, Options options, boolean inline, long eagerKeys) {
+    public static Stave open(StoreDirectory directory, Options options, EngineSettings settings) {
         try {
-            return new Engine(StoreOpener.open(directory, options, inline, eagerKeys), options);
+            return new Engine(StoreOpener.open(directory, options, settings), options);
         } catch (IOException e) {
             throw cannotOpen(directory, e);
         } catch (UncheckedIOException e) {

@@ -10,13 +10,13 @@ import io.stave.Stave;
 import io.stave.StoreIOException;
 import io.stave.StoredRecord;
 import io.stave.engine.changes.StoreChanges;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.io.FileErrors;
 import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.merge.ManualMergePicker;
 import io.stave.engine.range.Timeline;
 import io.stave.engine.readonly.SecondaryStore;
-import io.stave.engine.recovery.KeydirLoad;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -53,14 +53,13 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
      * @param inline whether background work runs on the calling threads, which makes simulations deterministic
      */
     public static ReadOnlyStave open(StoreDirectory directory, Options options, boolean inline) {
-        return open(directory, options, inline, KeydirLoad.EAGER_KEYS);
+        return open(directory, options, EngineSettings.of(inline));
     }
 
-    /** Tests pass a low {@code eagerKeys} to have a small store loaded in the background. */
-    public static ReadOnlyStave open(StoreDirectory directory, Options options, boolean inline, long eagerKeys) {
+    public static ReadOnlyStave open(StoreDirectory directory, Options options, EngineSettings settings) {
         Path path = directory.path();
         try {
-            return new ReadOnlyEngine(SecondaryStore.open(directory, options, inline, eagerKeys), path);
+            return new ReadOnlyEngine(SecondaryStore.open(directory, options, settings), path);
         } catch (IOException e) {
             throw failed("opening", path, e);
         } catch (UncheckedIOException e) {

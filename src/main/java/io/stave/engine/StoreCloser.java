@@ -104,7 +104,10 @@ public final class StoreCloser {
         components.backgroundMerge.close();
         components.writeQueue.close();
         components.periodicSync.close();
-        components.statsFile.close();
+        components.housekeeping.close();
+        if (!components.settings.inline()) {
+            components.statsFile.close();
+        }
         components.manifestEditor.ignoreFollowers();
     }
 

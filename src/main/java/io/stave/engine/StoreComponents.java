@@ -10,6 +10,7 @@ import io.stave.engine.changes.StoreChanges;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.ChangeSignal;
 import io.stave.engine.common.Counters;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.NanoClock;
@@ -113,6 +114,8 @@ public final class StoreComponents {
     private final StatsReport report;
     private final HealthReport healthReport;
     final StatsFile statsFile;
+    final Worker housekeeping;
+    final EngineSettings settings;
 
     /** Set by {@link StoreCloser} when a close begins. */
     volatile boolean closed;
@@ -120,7 +123,7 @@ public final class StoreComponents {
     /** Creates the components of a store that was recovered under {@code lock}. */
     StoreComponents(StoreContext context, StoreLock lock, Reserve reserve, Recovery.Recovered recovered) {
         Options options = context.options();
-        boolean inline = context.inline();
+        this.settings = context.settings();
         this.directory = context.directory();
         this.events = context.events();
         this.logger = new StoreLog(directory.path());
@@ -145,7 +148,7 @@ public final class StoreComponents {
                 space::makeRoomForManifest,
                 new ChangeRetention(
                         options.keepChanges(), clock, recovered.manifest().kept(), recovered.nextSequence() - 1));
-        manifestEditor.beginEpoch(epochId(inline, recovered.manifest().generation()), recovered.nextSequence() - 1);
+        manifestEditor.beginEpoch(epochId(recovered.manifest().generation()), recovered.nextSequence() - 1);
         ReadLatency latency = new ReadLatency();
         ReadContext reading = new ReadContext(
                 directory,
@@ -174,7 +177,7 @@ public final class StoreComponents {
                 events,
                 mapping -> reclaimer.retire(mapping::release),
                 changeSignal,
-                inline);
+                settings);
         SegmentHints segmentHints = new SegmentHints(writing);
         this.sealer = new Sealer(writing, segmentHints, this::onSegmentSealed);
         this.log = new ActiveLog(writing, options.segmentLength(), segmentHints, sealer);
@@ -225,16 +228,16 @@ public final class StoreComponents {
                 events);
         this.report = new StatsReport(counters, load::report);
         this.healthReport = new HealthReport(directory.path(), errorHandler, space, segments);
-        this.statsFile = new StatsFile(
-                directory, () -> load.isComplete() ? stats() : null, space::roomForOptionalFile, errorHandler, inline);
+        this.statsFile = new StatsFile(directory, () -> load.isComplete() ? stats() : null, space::roomForOptionalFile);
+        this.housekeeping = writing.worker("stave-stats", new Housekeeping(directory, statsFile, errorHandler)::run);
     }
 
     /**
      * The id only has to differ between copies of a store, and a {@code SecureRandom} would slow down every open. An
      * inline store must be reproducible byte for byte, so it derives the id from the store's clock.
      */
-    private long epochId(boolean inline, long generation) {
-        return inline
+    private long epochId(long generation) {
+        return settings.inline()
                 ? (generation << 48) ^ clock.now()
                 : ThreadLocalRandom.current().nextLong() ^ System.nanoTime();
     }

@@ -5,12 +5,13 @@ import io.stave.Keydir;
 import io.stave.KeydirUnavailableException;
 import io.stave.Options;
 import io.stave.engine.blob.Blobs;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.EventDispatcher;
+import io.stave.engine.common.StoreLog;
 import io.stave.engine.disk.Reserve;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.recovery.Recovery;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.StoreFiles;
@@ -25,18 +26,13 @@ public final class StoreOpener {
     private StoreOpener() {}
 
     /** Opens the store. On failure, nothing is left open or locked. */
-    public static StoreComponents open(StoreDirectory directory, Options options, boolean inline) throws IOException {
-        return open(directory, options, inline, KeydirLoad.EAGER_KEYS);
-    }
-
-    /** Tests pass a low {@code eagerKeys} to have a small store loaded in the background. */
-    public static StoreComponents open(StoreDirectory directory, Options options, boolean inline, long eagerKeys)
+    public static StoreComponents open(StoreDirectory directory, Options options, EngineSettings settings)
             throws IOException {
         checkDependencies(options);
-        EventDispatcher events = new EventDispatcher(directory.path(), options.listener(), inline);
+        EventDispatcher events = new EventDispatcher(directory.path(), options.listener(), settings);
         Object jfrEvent = events.beginOpen();
         try {
-            StoreComponents components = open(StoreContext.of(directory, options, events, inline, eagerKeys));
+            StoreComponents components = open(StoreContext.of(directory, options, events, settings));
             events.opened(jfrEvent, components.load.report());
             return components;
         } catch (IOException | RuntimeException | Error e) {
@@ -113,7 +109,9 @@ public final class StoreOpener {
         if (!deferred) {
             components.backgroundMerge.start();
         }
-        components.statsFile.start();
+        if (!components.settings.inline()) {
+            components.housekeeping.execute(StoreLog::prepare);
+        }
         // After a deferred load, only the merge thread knows whether there is anything to do.
         if (deferred
                 || options.compression() != null // it may not be ready yet

@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Dispatching never throws or blocks. Listener exceptions are logged. Up to {@value #MAX_QUEUED_EVENTS} events are
- * queued for a slow listener; further ones are dropped and their number is logged. The thread is started only if there
- * is a listener.
+ * queued for a slow listener; further ones are dropped and their number is logged.
  */
 public final class EventDispatcher implements AutoCloseable {
 
@@ -42,16 +41,12 @@ public final class EventDispatcher implements AutoCloseable {
     private final AtomicInteger dropped = new AtomicInteger();
     private final Set<String> damaged = ConcurrentHashMap.newKeySet();
 
-    /**
-     * Creates a dispatcher for the store in the given directory.
-     *
-     * @param inline whether to call the listener on the reporting thread, for deterministic simulation
-     */
-    public EventDispatcher(Path store, StoreListener listener, boolean inline) {
+    /** Creates a dispatcher for the store in the given directory. */
+    public EventDispatcher(Path store, StoreListener listener, EngineSettings settings) {
         this.store = store.toString();
         this.logger = new StoreLog(store);
         this.listener = listener;
-        this.worker = new Worker("stave-notify", new BackgroundErrorHandler(), inline, () -> Worker.UNTIL_WOKEN);
+        this.worker = settings.worker("stave-notify", new BackgroundErrorHandler(), () -> Worker.UNTIL_WOKEN);
     }
 
     // ---- store events; any thread
@@ -172,8 +167,8 @@ public final class EventDispatcher implements AutoCloseable {
         try {
             worker.execute(() -> deliver(notice));
         } catch (Throwable e) {
-            // The thread could not be started. The queue is delivered with the next event.
-            logger.debug("could not start the listener thread", e);
+            waiting.decrementAndGet();
+            logger.debug("no memory to queue an event for the listener", e);
         }
     }
 
@@ -199,7 +194,7 @@ public final class EventDispatcher implements AutoCloseable {
         return worker.isCurrentThread();
     }
 
-    /** Delivers the queued events and stops the thread. */
+    /** Delivers the queued events. */
     @Override
     public void close() {
         worker.close();

@@ -1,7 +1,9 @@
 package io.stave.engine.common;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -27,29 +29,20 @@ public final class Parallel {
      */
     public static <T> void forEach(String name, List<T> parts, int threads, Task<T> task) throws IOException {
         Work<T> work = new Work<>(parts, task);
-        Thread[] others = new Thread[Math.max(0, Math.min(parts.size(), threads) - 1)];
+        int count = Math.max(0, Math.min(parts.size(), threads) - 1);
+        List<CompletableFuture<?>> helpers = new ArrayList<>(count);
         try {
-            begin(name, others, work);
-            work.run();
-        } finally {
-            for (Thread other : others) {
-                Worker.joinUninterruptibly(other);
-            }
-        }
-        work.throwFailure();
-    }
-
-    private static void begin(String name, @Nullable Thread[] others, Runnable work) {
-        try {
-            for (int i = 0; i < others.length; i++) {
-                Thread thread = new Thread(work, name);
-                thread.setDaemon(true);
-                others[i] = thread; // before starting, so that every started thread is joined
-                thread.start();
+            while (helpers.size() < count) {
+                helpers.add(Scheduler.SHARED.start(name, work));
             }
         } catch (OutOfMemoryError e) {
             // No memory for another thread. The running ones take over its share.
         }
+        work.run();
+        for (int i = 0; i < helpers.size(); i++) {
+            helpers.get(i).join();
+        }
+        work.throwFailure();
     }
 
     /** The loop of each thread: processes elements until none is left or one has failed. */

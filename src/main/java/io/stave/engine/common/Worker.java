@@ -1,210 +1,249 @@
 package io.stave.engine.common;
 
+import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
-import org.agrona.concurrent.Agent;
-import org.agrona.concurrent.AgentRunner;
-import org.agrona.concurrent.AgentTerminationException;
-import org.agrona.concurrent.IdleStrategy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A background thread that runs tasks in submission order and calls a recurring duty between them. The thread is a
- * daemon and starts on first use.
+ * A serial executor that runs tasks in submission order, and a recurring duty after them. While it has work, it holds a
+ * thread of the {@link Scheduler}, with the worker's name and the context class loader of the worker's creator. If no
+ * thread can be created, the timer retries. An exception stops the store, and interrupts are ignored (I13).
  */
-public final class Worker implements Executor, AutoCloseable {
+public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
 
     /** Returned by a duty that does not need to run again until the next {@link #wake}. */
-    public static final long UNTIL_WOKEN = Long.MAX_VALUE;
+    public static final long UNTIL_WOKEN = Scheduler.NEVER;
+
+    /** The thread is kept this long after a task, so that waking a busy worker takes no lock that stores share. */
+    private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final String name;
-    private final LongSupplier duty;
     private final BackgroundErrorHandler errorHandler;
-    private final boolean inline;
-    private final ConcurrentLinkedQueue<Runnable> tasks = new ConcurrentLinkedQueue<>();
-    private final Loop loop = new Loop();
+    private final @Nullable Scheduler scheduler;
+    private final LongSupplier duty;
+    private final @Nullable ClassLoader loader = Thread.currentThread().getContextClassLoader();
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
-    private volatile boolean closing;
-    private volatile boolean started;
     private volatile @Nullable Thread thread;
+    private volatile boolean woken;
 
-    // Guarded by this.
-    private @Nullable AgentRunner runner;
+    // Written under this monitor.
+    private volatile long due = UNTIL_WOKEN;
+    private volatile boolean closed;
+    private State state = State.IDLE;
+    private boolean closedItself;
+    private boolean precise;
 
-    /**
-     * Creates a worker.
-     *
-     * @param inline whether to run tasks and the duty on the calling thread, for deterministic simulation
-     * @param duty recurring work; returns the delay in nanoseconds until its next run
-     */
-    public Worker(String name, BackgroundErrorHandler errorHandler, boolean inline, LongSupplier duty) {
+    private enum State {
+        IDLE,
+        RUNNING,
+        /** Running on a caller or the timer, for lack of threads. */
+        BORROWING
+    }
+
+    Worker(String name, BackgroundErrorHandler errorHandler, @Nullable Scheduler scheduler, LongSupplier duty) {
         this.name = name;
         this.errorHandler = errorHandler;
-        this.inline = inline;
+        this.scheduler = scheduler;
         this.duty = duty;
+        if (scheduler != null) {
+            scheduler.register(this);
+        }
+    }
+
+    /**
+     * Keeps the thread during the duty's delays, so that neither other stores nor a thread shortage can extend them.
+     */
+    public synchronized Worker precise() {
+        precise = true;
+        return this;
+    }
+
+    /** Throws {@code OutOfMemoryError} if the scheduler has no thread at all, so that a task might never run. */
+    public void ensureProgress() {
+        if (scheduler != null) {
+            scheduler.startTimer();
+        }
     }
 
     /** Runs {@code task} after all earlier ones. */
     @Override
     public void execute(Runnable task) {
-        if (inline) {
+        submit(task);
+    }
+
+    /** Like {@link #execute}, but uses the calling thread if there is no other. For tasks that a thread waits for. */
+    public void executeOrRun(Runnable task) {
+        if (!submit(task)) {
+            runHere(true);
+        }
+    }
+
+    /** Like {@link #execute}, and returns whether the worker has a thread. The task is queued either way. */
+    public boolean submit(Runnable task) {
+        if (scheduler == null) {
             task.run();
-            return;
+            return true;
         }
         tasks.add(task);
-        wake();
+        return wake();
     }
 
-    /** Schedules the duty to run soon. */
-    public void wake() {
-        Thread running = thread;
-        if (inline) {
-            long again;
-            do {
-                again = duty.getAsLong();
-            } while (again == 0);
-        } else if (running == null) {
-            startAndWake();
-        } else {
-            LockSupport.unpark(running);
+    /** Schedules the duty to run soon, and returns whether the worker has a thread. */
+    public boolean wake() {
+        if (scheduler == null) {
+            while (duty.getAsLong() == 0) {}
+            return true;
         }
+        boolean running;
+        synchronized (this) {
+            woken = true;
+            if (state == State.IDLE && !closed && !tryStart(scheduler)) {
+                due = 0;
+                scheduler.schedule(0);
+            }
+            running = state == State.RUNNING;
+        }
+        LockSupport.unpark(thread);
+        return running;
     }
 
-    /** Whether the calling thread is this worker's. */
+    private boolean tryStart(Scheduler scheduler) {
+        try {
+            scheduler.execute(() -> run(scheduler));
+        } catch (OutOfMemoryError e) {
+            return false;
+        }
+        state = State.RUNNING;
+        due = UNTIL_WOKEN;
+        return true;
+    }
+
+    /** Whether the caller is inside a task or the duty of this worker. */
     public boolean isCurrentThread() {
         return Thread.currentThread() == thread;
     }
 
-    /**
-     * Starts the thread if necessary, without waking it. Throws if there is no memory for a thread; the next call
-     * retries.
-     */
-    public void start() {
-        if (!started) {
-            startAndWake();
-        }
+    @Override
+    public long due() {
+        return due;
     }
 
-    private synchronized void startAndWake() {
-        if (runner == null && !closing && !inline) {
-            AgentRunner created = new AgentRunner(loop, this::failed, null, loop);
-            try {
-                AgentRunner.startOnThread(created, this::newThread);
-                runner = created;
-                started = true;
-            } catch (Throwable e) {
-                thread = null;
-                throw e;
+    @Override
+    public void runHere(boolean borrowed) {
+        synchronized (this) {
+            if (scheduler == null || state != State.IDLE || (closed && tasks.isEmpty())) {
+                return;
+            }
+            state = borrowed ? State.BORROWING : State.RUNNING;
+            due = UNTIL_WOKEN;
+        }
+        run(scheduler);
+    }
+
+    private void run(Scheduler scheduler) {
+        Thread current = Thread.currentThread();
+        String ownName = current.getName();
+        ClassLoader ownLoader = current.getContextClassLoader();
+        boolean interrupted = Thread.interrupted();
+        Scheduler.label(name, loader);
+        thread = current;
+        long lingerUntil = 0;
+        boolean unregister;
+        while (true) {
+            woken = false;
+            Runnable task = tasks.poll();
+            long delay = step(task);
+            long now = Scheduler.now();
+            lingerUntil = task == null ? lingerUntil : now + LINGER_NANOS;
+            synchronized (this) {
+                if (tryRelease(scheduler, now, woken ? 0 : delay, now < lingerUntil)) {
+                    Scheduler.label(ownName, ownLoader);
+                    unregister = closedItself;
+                    break;
+                }
+            }
+            if (!woken && !closed && tasks.isEmpty()) {
+                LockSupport.parkNanos(this, now < lingerUntil ? Math.min(delay, LINGER_NANOS) : delay);
             }
         }
-        LockSupport.unpark(thread);
-    }
-
-    /** Ignores the exception that an agent throws to terminate normally. */
-    private void failed(Throwable failure) {
-        if (!(failure instanceof AgentTerminationException)) {
-            errorHandler.fail(failure);
+        if (unregister) {
+            scheduler.unregister(this);
+        }
+        if (interrupted) {
+            current.interrupt();
         }
     }
 
-    private Thread newThread(Runnable body) {
-        Thread created = new Thread(body, name);
-        created.setDaemon(true);
-        thread = created;
-        return created;
+    /** Runs the task, or else the duty. Returns the delay until the next step. */
+    private long step(@Nullable Runnable task) {
+        boolean unused = Thread.interrupted();
+        try {
+            if (task != null) {
+                task.run();
+            } else if (!closed) {
+                return duty.getAsLong();
+            }
+        } catch (Throwable e) {
+            errorHandler.fail(e);
+            errorHandler.notReported(e);
+        }
+        return task == null ? UNTIL_WOKEN : 0;
     }
 
-    /** Runs the remaining tasks and stops the thread. When called on that thread, returns without waiting. */
+    /** Gives up the current thread unless the worker still needs it. The caller holds the monitor. */
+    private boolean tryRelease(Scheduler scheduler, long now, long delay, boolean lingering) {
+        boolean mayWait = state == State.RUNNING && !closed;
+        if (mayWait && (lingering || delay <= LINGER_NANOS || (precise && delay != UNTIL_WOKEN))) {
+            return false;
+        }
+        thread = null;
+        if (tasks.isEmpty()) {
+            due = closed ? UNTIL_WOKEN : now + Math.min(delay, UNTIL_WOKEN - now);
+            if (closed || scheduler.schedule(due) || !mayWait) {
+                state = State.IDLE;
+                notifyAll();
+                return true;
+            }
+            due = UNTIL_WOKEN; // there is no timer, so this thread waits instead
+        } else if (state == State.BORROWING && !closed && tryStart(scheduler)) {
+            return true;
+        }
+        thread = Thread.currentThread();
+        return false;
+    }
+
+    /** Ends the duty and waits for the remaining tasks. When called from one of them, returns without waiting. */
     @Override
     public void close() {
-        AgentRunner started;
         synchronized (this) {
-            closing = true;
-            started = runner;
+            closed = true;
+            closedItself |= isCurrentThread();
+            if (scheduler == null || isCurrentThread()) {
+                return;
+            }
+            LockSupport.unpark(thread);
         }
-        if (started == null) {
-            return;
-        }
-        LockSupport.unpark(thread);
-        if (!isCurrentThread()) {
-            joinUninterruptibly(thread);
-            started.close();
-        }
+        runHere(true);
+        awaitIdle();
+        scheduler.unregister(this);
     }
 
-    /** Joins a thread, unless it is null or was never started. */
-    public static void joinUninterruptibly(@Nullable Thread ending) {
+    private synchronized void awaitIdle() {
         boolean interrupted = false;
-        while (ending != null && ending.isAlive()) {
+        while (state != State.IDLE) {
             try {
-                ending.join();
+                wait();
             } catch (InterruptedException e) {
                 interrupted = true;
             }
         }
         if (interrupted) {
             Thread.currentThread().interrupt();
-        }
-    }
-
-    /**
-     * The agent and its idle strategy, which parks until it is woken or the duty is due.
-     *
-     * <p>An {@code AgentRunner} terminates if the agent throws an error or is interrupted while idle, but other threads
-     * depend on this one. An error therefore stops the store instead, and interrupts, which user callbacks can leave
-     * behind, are ignored (I13).
-     */
-    private final class Loop implements Agent, IdleStrategy {
-
-        private long sleep;
-
-        /** Always reports work done, because the runner checks for interrupts only when the agent is idle. */
-        @Override
-        public int doWork() {
-            Runnable task = tasks.poll();
-            sleep = task == null ? UNTIL_WOKEN : 0;
-            try {
-                if (task == null) {
-                    sleep = duty.getAsLong();
-                } else {
-                    task.run();
-                }
-            } catch (Throwable e) {
-                errorHandler.fail(e);
-                errorHandler.notReported(e);
-            }
-            boolean unused = Thread.interrupted();
-            if (task == null && closing && tasks.isEmpty()) {
-                throw new AgentTerminationException();
-            }
-            return 1;
-        }
-
-        @Override
-        public void idle(int workCount) {
-            idle();
-        }
-
-        @Override
-        public void idle() {
-            if (!tasks.isEmpty() || closing) {
-                return;
-            }
-            if (sleep == UNTIL_WOKEN) {
-                LockSupport.park(Worker.this);
-            } else if (sleep > 0) {
-                LockSupport.parkNanos(Worker.this, sleep);
-            }
-        }
-
-        @Override
-        public void reset() {}
-
-        @Override
-        public String roleName() {
-            return name;
         }
     }
 }

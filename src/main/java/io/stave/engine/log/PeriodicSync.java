@@ -52,20 +52,22 @@ public final class PeriodicSync {
 
     private final AtomicInteger state = new AtomicInteger(MARKED);
 
+    /** Whether the worker got no thread for the last group. Leader only. */
+    private boolean wakeFailed;
+
     // Worker only.
     private long nextCheck;
     int checks;
 
     /** Creates the syncer. {@code appendSyncMarker} makes the write leader append a marker. */
     public PeriodicSync(ActiveLog log, Runnable appendSyncMarker, WriteContext store) {
-        BackgroundErrorHandler errorHandler = store.errorHandler();
-        boolean inline = store.inline();
+
         this.log = log;
         this.appendSyncMarker = appendSyncMarker;
-        this.errorHandler = errorHandler;
+        this.errorHandler = store.errorHandler();
         this.changeSignal = store.signal();
-        this.checksIdle = !inline;
-        this.worker = new Worker("stave-force", errorHandler, inline, this::workWhenDue);
+        this.checksIdle = !store.settings().inline();
+        this.worker = store.worker("stave-force", this::workWhenDue).precise();
     }
 
     /** Requests an fsync within {@code nanos}. {@code Long.MAX_VALUE} requests none. */
@@ -75,28 +77,16 @@ public final class PeriodicSync {
         }
         long now = System.nanoTime() - origin;
         long before = deadline.getAndAccumulate(now + nanos, Math::min);
-        if (before > now + nanos) {
-            try {
-                worker.start();
-            } catch (OutOfMemoryError e) {
-                // No memory for the thread, so the leader syncs instead.
-                deadline.set(NONE);
-                log.force();
-                return;
-            }
-            worker.wake();
+        if (before > now + nanos && !worker.wake()) {
+            // There is no thread to keep the deadline, so the leader syncs now.
+            force();
         }
     }
 
     /** Records that a group was committed. Costs one volatile read under continuous writes. */
     public void appended() {
-        if (state.get() != WRITTEN && state.getAndSet(WRITTEN) == MARKED && checksIdle) {
-            try {
-                worker.wake();
-            } catch (OutOfMemoryError e) {
-                // No memory for the thread. This only delays readers, and the next group retries.
-                state.set(MARKED);
-            }
+        if (((state.get() != WRITTEN && state.getAndSet(WRITTEN) == MARKED) || wakeFailed) && checksIdle) {
+            wakeFailed = !worker.wake();
         }
     }
 
@@ -120,10 +110,13 @@ public final class PeriodicSync {
         if (wait > 0) {
             return wait;
         }
-        // Reset first, because later appends need another fsync.
-        deadline.set(NONE);
-        log.force();
+        force();
         return 0;
+    }
+
+    private void force() {
+        deadline.set(NONE); // first, because later appends need another fsync
+        log.force();
     }
 
     long markWhenIdle() {
@@ -160,7 +153,7 @@ public final class PeriodicSync {
     /** Fsyncs the log and appends a sync marker. */
     public void mark() {
         state.set(MARKED); // first, because later appends need another marker
-        log.force();
+        force();
         try {
             appendSyncMarker.run();
         } catch (StaveException e) {

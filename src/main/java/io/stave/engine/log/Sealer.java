@@ -3,7 +3,6 @@ package io.stave.engine.log;
 import io.stave.StaveException;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.RecoverableErrors.Work;
-import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.segments.LiveSegments;
@@ -26,7 +25,6 @@ import org.jspecify.annotations.Nullable;
 public final class Sealer {
 
     private final ObsoleteFiles obsoleteFiles;
-    private final StoreLog logger;
     private final ManifestEditor manifestEditor;
     private final LiveSegments segments;
     private final SegmentHints hints;
@@ -40,7 +38,6 @@ public final class Sealer {
     /** Creates a sealer that runs {@code afterSeal} after each segment. */
     public Sealer(WriteContext store, SegmentHints hints, Runnable afterSeal) {
         this.obsoleteFiles = new ObsoleteFiles(store.directory());
-        this.logger = new StoreLog(store.directory().path());
         this.manifestEditor = store.manifestEditor();
         this.segments = store.segments();
         this.hints = hints;
@@ -51,20 +48,14 @@ public final class Sealer {
 
     /**
      * Seals full segments and calls {@code sealed} for each. A failure holds back all later segments, because sealing
-     * one implies that all earlier ones are sealed. If the thread cannot be created for lack of memory, all wait for
-     * the next call.
+     * one implies that all earlier ones are sealed.
      *
-     * @return a future that completes when the attempt ends, successfully or not
+     * @return a future that completes when the attempt ends, successfully or not, or at once if it has no thread
      */
     CompletableFuture<?> seal(List<SegmentAppender> inOrder, Consumer<SegmentAppender> sealed) {
-        try {
-            worker.start();
-        } catch (OutOfMemoryError e) {
-            errorHandler.recoverable().failed(Work.SEALS, e);
-            return CompletableFuture.completedFuture(null);
-        }
+
         CompletableFuture<?> ended = new CompletableFuture<>();
-        worker.execute(() -> {
+        boolean running = worker.submit(() -> {
             try {
                 for (SegmentAppender appender : inOrder) {
                     if (!sealOrStop(appender, sealed)) {
@@ -75,24 +66,21 @@ public final class Sealer {
                 boolean unused = ended.complete(null);
             }
         });
+        if (!running) {
+            errorHandler.recoverable().failed(Work.SEALS, new OutOfMemoryError("unable to create a thread"));
+            ended.complete(null);
+        }
         return ended;
     }
 
-    /**
-     * Deletes the obsolete files found during open, and rebuilds missing hints while there is nothing to seal. If the
-     * thread cannot be started, both are deferred until the next segment is sealed.
-     */
+    /** Deletes the obsolete files found during open, and rebuilds missing hints while there is nothing to seal. */
     public void cleanUpAfterOpen(List<String> left, List<ListedSegment> withoutHint) {
         hints.addMissing(withoutHint);
         if (left.isEmpty() && withoutHint.isEmpty()) {
             return;
         }
-        try {
-            worker.execute(() -> left.forEach(obsoleteFiles::delete));
-            worker.wake();
-        } catch (OutOfMemoryError e) {
-            logger.warn("could not start the cleanup thread; retrying when the first segment is sealed", e);
-        }
+        worker.execute(() -> left.forEach(obsoleteFiles::delete));
+        worker.wake();
     }
 
     /** Stops rebuilding missing hints. */
@@ -104,11 +92,11 @@ public final class Sealer {
     @Nullable
     public StaveException await() {
         CompletableFuture<@Nullable StaveException> reached = new CompletableFuture<>();
-        worker.execute(() -> reached.complete(failure));
+        worker.executeOrRun(() -> reached.complete(failure));
         return reached.join();
     }
 
-    /** Seals the remaining segments and stops the thread. */
+    /** Seals the remaining segments. */
     public void close() {
         worker.close();
     }

@@ -77,13 +77,8 @@ final class SegmentPreallocator {
      */
     void prepare(long predecessor, long baseSequence, long capacity) {
         CompletableFuture<@Nullable SegmentAppender> created = new CompletableFuture<>();
+        worker.executeOrRun(() -> createAhead(created, predecessor, baseSequence, capacity));
         next = created;
-        try {
-            worker.execute(() -> createAhead(created, predecessor, baseSequence, capacity));
-        } catch (OutOfMemoryError e) {
-            // No memory for the thread. If the task runs later, it finds the future already completed.
-            boolean unused = created.complete(null);
-        }
     }
 
     /**
@@ -125,7 +120,7 @@ final class SegmentPreallocator {
             CompletableFuture<@Nullable SegmentAppender> created, long predecessor, long baseSequence, long capacity) {
         SegmentAppender appender = null;
         try {
-            if (!created.isDone() && !errorHandler.failed()) {
+            if (!errorHandler.failed()) {
                 appender = tryCreate(predecessor, baseSequence, capacity);
             }
         } finally {

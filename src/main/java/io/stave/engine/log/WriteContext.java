@@ -3,6 +3,7 @@ package io.stave.engine.log;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.ChangeSignal;
 import io.stave.engine.common.Counters;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.Worker;
@@ -25,7 +26,6 @@ import java.util.function.LongSupplier;
  * @param errorHandler stops the store when a failure makes writing unsafe (I8)
  * @param retire releases a replaced mapping once its readers are done
  * @param signal wakes change feed cursors
- * @param inline whether background work runs on the calling threads, for deterministic simulation
  */
 public record WriteContext(
         StoreDirectory directory,
@@ -43,10 +43,9 @@ public record WriteContext(
         EventDispatcher events,
         Consumer<Mapping> retire,
         ChangeSignal signal,
-        boolean inline) {
+        EngineSettings settings) {
 
-    /** Creates a {@link Worker}, whose thread starts on first use. */
     public Worker worker(String name, LongSupplier duty) {
-        return new Worker(name, errorHandler, inline, duty);
+        return settings.worker(name, errorHandler, duty);
     }
 }

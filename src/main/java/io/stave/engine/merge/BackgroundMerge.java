@@ -150,7 +150,7 @@ public final class BackgroundMerge {
         this.wallClock = options.clock();
         this.sweeper = sweeper;
         this.errorHandler = store.errorHandler();
-        this.inline = store.inline();
+        this.inline = store.settings().inline();
         this.logger = new StoreLog(store.directory().path());
         this.worker = store.worker("stave-merge", this::work);
         this.wakeAfter = sizing.now() / WAKES_PER_SEGMENT;
@@ -189,14 +189,11 @@ public final class BackgroundMerge {
         if (inline) {
             return false;
         }
-        try {
-            worker.wake();
-            return true;
-        } catch (OutOfMemoryError e) {
-            // No memory for the thread; the next call retries.
-            errorHandler.recoverable().failed(Work.MERGES, e);
-            return false;
+        boolean running = worker.wake();
+        if (!running && !merger.closed()) {
+            errorHandler.recoverable().failed(Work.MERGES, new OutOfMemoryError("unable to create a thread"));
         }
+        return running;
     }
 
     /**

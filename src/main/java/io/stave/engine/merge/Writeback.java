@@ -32,15 +32,11 @@ final class Writeback {
         this.worker = store.worker("stave-merge-sync", () -> Worker.UNTIL_WOKEN);
     }
 
-    /** Starts an fsync, or skips it if there is no memory for the thread. The future never fails. */
+    /** Starts an fsync. The future never fails. */
     CompletableFuture<?> start(Sync sync) {
-        try {
-            worker.start();
-        } catch (OutOfMemoryError e) {
-            return NONE;
-        }
+
         CompletableFuture<?> ended = new CompletableFuture<>();
-        worker.execute(() -> {
+        worker.executeOrRun(() -> {
             try {
                 sync.run();
             } catch (Throwable e) {
@@ -53,7 +49,7 @@ final class Writeback {
         return ended;
     }
 
-    /** Waits for all started fsyncs and stops the thread. */
+    /** Waits for all started fsyncs. */
     void close() {
         worker.close();
     }

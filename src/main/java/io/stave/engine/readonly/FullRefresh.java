@@ -1,6 +1,7 @@
 package io.stave.engine.readonly;
 
 import io.stave.RecoveryReport;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.KeydirMemory;
 import io.stave.engine.common.ProgressMeter;
 import io.stave.engine.format.compression.Dictionary;
@@ -40,7 +41,7 @@ final class FullRefresh {
     private final Consumer<Runnable> retire;
     private final Manifest manifest;
     private final MappedSegments mappedSegments;
-    private final boolean inline;
+    private final EngineSettings settings;
 
     // Set by {@code pin}.
     private final List<ListedSegment> sealed = new ArrayList<>();
@@ -62,14 +63,14 @@ final class FullRefresh {
             Consumer<Runnable> retire,
             Manifest manifest,
             MappedSegments mappedSegments,
-            boolean inline) {
+            EngineSettings settings) {
         this.directory = directory;
         this.hash = hash;
         this.log = log;
         this.retire = retire;
         this.manifest = manifest;
         this.mappedSegments = mappedSegments;
-        this.inline = inline;
+        this.settings = settings;
     }
 
     /**
@@ -101,16 +102,15 @@ final class FullRefresh {
     }
 
     /**
-     * Loads the mapped segments. With more than {@code eagerKeys} keys, the caller must start the deferred load.
+     * Loads the mapped segments. The caller must start a deferred load.
      *
      * @throws io.stave.CorruptionException if synced data is corrupt
      */
-    ReadView load(ProgressMeter progress, long eagerKeys) throws IOException {
+    ReadView load(ProgressMeter progress) throws IOException {
         KeydirMemory memory = new KeydirMemory(directory, retire);
         // Read-only stores always use the compact keydir, regardless of the writer's choice.
-        KeydirLoad.Settings settings =
-                new KeydirLoad.Settings(new CompactKeydirFactory(memory), retire, inline, eagerKeys);
-        KeydirLoad load = new KeydirLoad(directory, mappedSegments::open, hash, settings, progress);
+        KeydirLoad.Settings loading = new KeydirLoad.Settings(new CompactKeydirFactory(memory), retire, settings);
+        KeydirLoad load = new KeydirLoad(directory, mappedSegments::open, hash, loading, progress);
         try {
             load.loadNow(sealed);
             List<Segment> segments = sealedSegments();

@@ -12,6 +12,7 @@ import io.stave.StoredRecord;
 import io.stave.engine.changes.StoreChanges;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.Counters;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.ProgressMeter;
@@ -77,7 +78,7 @@ public final class SecondaryStore {
     private final StatsReport stats;
     public final ExpiryClock clock;
     private final BlobFiles blobFiles;
-    private final boolean inline;
+    private final EngineSettings settings;
 
     private final ReentrantLock refreshLock = new ReentrantLock();
     private volatile ReadView view;
@@ -111,7 +112,7 @@ public final class SecondaryStore {
             LogTailer log,
             ReadView view,
             ExpiryClock clock,
-            boolean inline) {
+            EngineSettings settings) {
         this.directory = directory;
         this.events = events;
         this.hash = hash;
@@ -120,7 +121,7 @@ public final class SecondaryStore {
         this.view = view;
 
         this.clock = clock;
-        this.inline = inline;
+        this.settings = settings;
         this.firstLoad = view.load();
         this.blobFiles = new BlobFiles(directory, events, true);
         Counters counters = new Counters();
@@ -152,11 +153,11 @@ public final class SecondaryStore {
      *
      * @throws NoSuchFileException if there is no store
      */
-    public static SecondaryStore open(StoreDirectory directory, Options options, boolean inline, long eagerKeys)
+    public static SecondaryStore open(StoreDirectory directory, Options options, EngineSettings settings)
             throws IOException {
-        EventDispatcher events = new EventDispatcher(directory.path(), options.listener(), inline);
+        EventDispatcher events = new EventDispatcher(directory.path(), options.listener(), settings);
         try {
-            return open(directory, options, events, inline, eagerKeys);
+            return open(directory, options, events, settings);
         } catch (IOException | RuntimeException | Error e) {
             events.notOpened(null, e);
             events.close();
@@ -165,12 +166,12 @@ public final class SecondaryStore {
     }
 
     private static SecondaryStore open(
-            StoreDirectory directory, Options options, EventDispatcher events, boolean inline, long eagerKeys)
+            StoreDirectory directory, Options options, EventDispatcher events, EngineSettings settings)
             throws IOException {
         long started = System.nanoTime();
         ReaderEpoch epoch = new ReaderEpoch();
         Reclaimer reclaimer =
-                new Reclaimer(epoch, new BackgroundErrorHandler(failure -> notFreed(directory, failure)), inline);
+                new Reclaimer(epoch, new BackgroundErrorHandler(failure -> notFreed(directory, failure)), settings);
         try {
             Manifest manifest = find(directory);
             KeyHash hash =
@@ -181,18 +182,26 @@ public final class SecondaryStore {
             try (MappedSegments mappedSegments = new MappedSegments(directory)) {
                 FullRefresh load = attempt(directory, manifest, listed -> {
                     FullRefresh pinned =
-                            new FullRefresh(directory, hash, log, reclaimer::retire, listed, mappedSegments, inline);
+                            new FullRefresh(directory, hash, log, reclaimer::retire, listed, mappedSegments, settings);
                     pinned.pin(true);
                     checkOrphans(directory, listed);
                     return pinned;
                 });
                 progress.end();
-                ReadView view = includeDroppedDeletes(load.load(progress, eagerKeys));
+                ReadView view = includeDroppedDeletes(load.load(progress));
                 mappedSegments.keepMapped(view.mappings());
                 RecoveryReport unused =
                         view.load().report(load.report(view, Duration.ofNanos(System.nanoTime() - started)));
                 SecondaryStore store = new SecondaryStore(
-                        directory, events, hash, reclaimer, epoch, log, view, ExpiryClock.of(options.clock()), inline);
+                        directory,
+                        events,
+                        hash,
+                        reclaimer,
+                        epoch,
+                        log,
+                        view,
+                        ExpiryClock.of(options.clock()),
+                        settings);
                 view.load().start(store::loadFailed);
                 return store;
             }
@@ -300,9 +309,16 @@ public final class SecondaryStore {
         }
         firstLoad.await(); // the load reads mappings that this refresh will release
         shown.segments().all().forEach(mappedSegments::reuse);
-        FullRefresh load = new FullRefresh(directory, hash, log, reclaimer::retire, manifest, mappedSegments, inline);
+        FullRefresh load = new FullRefresh(
+                directory,
+                hash,
+                log,
+                reclaimer::retire,
+                manifest,
+                mappedSegments,
+                settings.withEagerKeys(Long.MAX_VALUE));
         load.pin(false);
-        return () -> replace(shown, load.load(new ProgressMeter(RecoveryProgress.NONE), Long.MAX_VALUE));
+        return () -> replace(shown, load.load(new ProgressMeter(RecoveryProgress.NONE)));
     }
 
     private void loadFailed(Throwable failure) {

@@ -3,14 +3,15 @@ package io.stave.engine.recovery;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.StoreIOException;
-import io.stave.engine.common.Worker;
+import io.stave.engine.common.Scheduler;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a deferred {@link KeydirLoad} on its own thread, with support for waiting and cancellation. Thread-safe. */
+/** Runs a deferred {@link KeydirLoad} in the background, with support for waiting and cancellation. Thread-safe. */
 final class BackgroundLoad {
 
     /** The load, or a part of it. */
@@ -20,21 +21,21 @@ final class BackgroundLoad {
     }
 
     private final Path store;
-    private final boolean inline;
+    private final @Nullable Scheduler scheduler;
 
     private volatile boolean complete;
     private volatile boolean cancelled;
 
     // Guarded by this.
     private @Nullable StaveException failure;
-    private @Nullable Thread thread;
+    private CompletableFuture<?> task = CompletableFuture.completedFuture(null);
 
     /** In inline mode, the load until it starts. The first caller that waits runs it. */
     private @Nullable Runnable unstarted;
 
-    BackgroundLoad(Path store, boolean inline) {
+    BackgroundLoad(Path store, @Nullable Scheduler scheduler) {
         this.store = store;
-        this.inline = inline;
+        this.scheduler = scheduler;
     }
 
     /** Marks the load as complete when there is nothing to load. */
@@ -45,14 +46,11 @@ final class BackgroundLoad {
     /** Starts {@code load}. On success, waiters are released and {@code then} runs. On failure, {@code failed} runs. */
     synchronized void start(Step load, Runnable then, Consumer<Throwable> failed) {
         Runnable body = () -> run(load, then, failed);
-        if (inline) {
+        if (scheduler == null) {
             unstarted = body;
             return;
         }
-        Thread created = new Thread(body, "stave-keydir");
-        created.setDaemon(true);
-        created.start();
-        thread = created;
+        task = scheduler.start("stave-keydir", body);
     }
 
     private void run(Step load, Runnable then, Consumer<Throwable> failed) {
@@ -153,13 +151,13 @@ final class BackgroundLoad {
     }
 
     void cancel() {
-        Thread running;
+        CompletableFuture<?> running;
         synchronized (this) {
             cancelled = true;
             unstarted = null;
-            running = thread;
+            running = task;
             notifyAll();
         }
-        Worker.joinUninterruptibly(running);
+        running.join();
     }
 }

@@ -3,6 +3,7 @@ package io.stave.engine.recovery;
 import io.stave.RecoveryProgress;
 import io.stave.RecoveryReport;
 import io.stave.StoreClosedException;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.Parallel;
 import io.stave.engine.common.ProgressMeter;
 import io.stave.engine.format.hint.BadHintException;
@@ -39,20 +40,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KeydirLoad {
 
-    /** Up to this many hint entries are loaded during the open, which takes about a tenth of a second. */
-    public static final long EAGER_KEYS = 250_000;
-
     /**
      * The parameters of a load.
      *
      * @param retire runs a task once all current readers have left
-     * @param inline whether to avoid background threads; a deferred load then runs in the first call that waits for it
-     * @param eagerKeys {@link #EAGER_KEYS}, except in tests
      */
-    public record Settings(KeydirFactory<?> maker, Consumer<Runnable> retire, boolean inline, long eagerKeys) {
+    public record Settings(KeydirFactory<?> maker, Consumer<Runnable> retire, EngineSettings engine) {
 
         int threads() {
-            return inline ? 1 : Runtime.getRuntime().availableProcessors();
+            return engine.inline() ? 1 : Runtime.getRuntime().availableProcessors();
         }
     }
 
@@ -87,7 +83,7 @@ public final class KeydirLoad {
         this.files = files;
         this.settings = settings;
         this.filler = settings.maker.filler();
-        this.background = new BackgroundLoad(directory.path(), settings.inline);
+        this.background = new BackgroundLoad(directory.path(), settings.engine.scheduler());
         this.records = new RecordLoader<>(directory, hash, filler, background::checkCancelled);
         this.eager = segmentLoader(progress);
         this.deferred = segmentLoader(new ProgressMeter(RecoveryProgress.NONE));
@@ -130,7 +126,8 @@ public final class KeydirLoad {
     /** Returns the segments to load in the background, newest first. Empty for a small store. */
     private List<Pending> defer(List<ListedSegment> all) {
         List<Pending> pending = new ArrayList<>();
-        if (all.stream().mapToLong(ListedSegment::length).sum() / RecordFormat.HEADER_LENGTH <= settings.eagerKeys()) {
+        if (all.stream().mapToLong(ListedSegment::length).sum() / RecordFormat.HEADER_LENGTH
+                <= settings.engine.eagerKeys()) {
             return pending;
         }
         long entries = 0;
@@ -141,7 +138,7 @@ public final class KeydirLoad {
                 entries += hint.reader().entries();
             }
         }
-        if (entries <= settings.eagerKeys()) {
+        if (entries <= settings.engine.eagerKeys()) {
             pending.forEach(each -> each.hint().release());
             pending.clear();
         }
@@ -288,7 +285,7 @@ public final class KeydirLoad {
 
     /** Called by a lookup that hit a corrupt hint file, possibly under the write queue's lock. */
     private void awaitLoaded(Pending damaged) {
-        if (settings.inline) {
+        if (settings.engine.inline()) {
             background.runStep(() -> load(damaged));
         } else {
             background.awaitUntil(

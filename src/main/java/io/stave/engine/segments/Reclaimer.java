@@ -1,6 +1,7 @@
 package io.stave.engine.segments;
 
 import io.stave.engine.common.BackgroundErrorHandler;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.Worker;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -24,25 +25,22 @@ public final class Reclaimer {
     private final Worker worker;
     private final long closeTimeoutNanos;
 
-    public Reclaimer(ReaderEpoch epoch, BackgroundErrorHandler errorHandler, boolean inline) {
-        this(epoch, errorHandler, inline, READ_TIMEOUT_NANOS);
+    public Reclaimer(ReaderEpoch epoch, BackgroundErrorHandler errorHandler, EngineSettings settings) {
+        this(epoch, errorHandler, settings, READ_TIMEOUT_NANOS);
     }
 
     /** For tests: sets the time that {@link #close} waits for readers, in nanoseconds. */
-    public Reclaimer(ReaderEpoch epoch, BackgroundErrorHandler errorHandler, boolean inline, long closeTimeoutNanos) {
+    public Reclaimer(
+            ReaderEpoch epoch, BackgroundErrorHandler errorHandler, EngineSettings settings, long closeTimeoutNanos) {
         this.epoch = epoch;
         this.closeTimeoutNanos = closeTimeoutNanos;
-        this.worker = new Worker("stave-reclaim", errorHandler, inline, this::reclaim);
+        this.worker = settings.worker("stave-reclaim", errorHandler, this::reclaim);
     }
 
     /** Runs {@code free} once all current readers have left. */
     public void retire(Runnable free) {
         epoch.retire(free);
-        try {
-            worker.start();
-        } catch (OutOfMemoryError e) {
-            return; // no memory for the thread; the resource waits for the next call
-        }
+
         worker.wake();
     }
 
@@ -50,7 +48,7 @@ public final class Reclaimer {
     public void await() {
         for (int i = 0; i < MAX_AWAIT_POLLS; i++) {
             CompletableFuture<Integer> waiting = new CompletableFuture<>();
-            worker.execute(() -> {
+            worker.executeOrRun(() -> {
                 int left = 0;
                 try {
                     left = epoch.reclaim();

@@ -1,12 +1,7 @@
 package io.stave.engine.stats;
 
 import io.stave.Stats;
-import io.stave.engine.common.BackgroundErrorHandler;
-import io.stave.engine.common.RecoverableErrors;
-import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.common.StoreLog;
-import io.stave.engine.common.Worker;
-import io.stave.engine.io.LockLostException;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
@@ -14,79 +9,51 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the STATS file once per second whenever the statistics have changed. It is replaced by a rename, so other
- * processes never see a partial file. It is not fsynced, and the store never reads it. Closing the store deletes it; a
- * copy left by a crash can be recognized by its timestamp.
+ * Writes the STATS file whenever the statistics have changed. It is replaced by a rename, so other processes never see
+ * a partial file. It is not fsynced, and the store never reads it. Closing the store deletes it; a copy left by a crash
+ * can be recognized by its timestamp.
  */
 public final class StatsFile {
 
     static final String NAME = "STATS";
 
     private static final String TEMPORARY_NAME = "STATS.tmp";
-    private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** Writing uses at most 1/N of a thread's time, so a store with very many segments updates the file less often. */
     private static final long SHARE = 50;
 
     private final StoreDirectory directory;
     private final StoreLog logger;
-    private final RecoverableErrors errors;
+
     private final Supplier<@Nullable Stats> stats;
     private final LongPredicate room;
-    private final BackgroundErrorHandler errorHandler;
-    private final boolean inline;
-    private final Worker worker;
 
-    // Worker only.
     private long due = System.nanoTime();
     private List<Object> lastValues = List.of();
 
     /**
-     * Creates an instance that writes nothing until {@link #start}.
+     * Creates an instance that writes nothing until {@link #update}.
      *
      * @param stats returns null while the keydir is loading
      * @param room tests whether the disk has room for a file of the given size
      */
-    public StatsFile(
-            StoreDirectory directory,
-            Supplier<@Nullable Stats> stats,
-            LongPredicate room,
-            BackgroundErrorHandler errorHandler,
-            boolean inline) {
+    public StatsFile(StoreDirectory directory, Supplier<@Nullable Stats> stats, LongPredicate room) {
         this.directory = directory;
         this.logger = new StoreLog(directory.path());
-        this.errors = errorHandler.recoverable();
+
         this.stats = stats;
         this.room = room;
-        this.errorHandler = errorHandler;
-        this.inline = inline;
-        this.worker = new Worker("stave-stats", errorHandler, inline, this::replaceWhenDue);
     }
 
-    /** Starts the thread. No file is written if the store runs inline or the thread cannot be created. */
-    public void start() {
-        try {
-            if (!inline) {
-                worker.execute(StoreLog::prepare);
-            }
-        } catch (OutOfMemoryError e) {
-            errors.failed(Work.STATS, e);
-        }
-    }
-
-    /** Stops the thread and deletes the file. */
+    /** Deletes the file. */
     public void close() {
-        worker.close();
-        if (!inline) {
-            delete(TEMPORARY_NAME);
-            delete(NAME);
-        }
+        delete(TEMPORARY_NAME);
+        delete(NAME);
     }
 
     private void delete(String name) {
@@ -97,29 +64,21 @@ public final class StatsFile {
         }
     }
 
-    private long replaceWhenDue() {
+    /** Brings the file up to date. Returns false if the last update was too slow for another one yet. */
+    public boolean update() throws IOException {
         long started = System.nanoTime();
         if (started - due < 0) {
-            return due - started;
+            return false;
         }
         try {
-            directory.keepLock(); // every second, because a store that only appends would not notice a lost lock
             Stats now = stats.get();
             if (now != null) {
                 replace(now);
             }
-            errors.succeeded(Work.STATS);
-        } catch (LockLostException e) {
-            errorHandler.fail(e);
-        } catch (IOException | RuntimeException | Error e) {
-            // The store does not depend on this file.
-            errors.failed(Work.STATS, e);
+            return true;
+        } finally {
+            due = started + SHARE * (System.nanoTime() - started);
         }
-        long now = System.nanoTime();
-        long took = now - started;
-        long pause = Math.max(PERIOD_NANOS - took, SHARE * took);
-        due = now + pause;
-        return pause;
     }
 
     private void replace(Stats stats) throws IOException {

@@ -35,8 +35,9 @@ import org.jspecify.annotations.Nullable;
  * no waiting thread, so the {@code stave-commit} worker leads it.
  *
  * <p><b>Locking.</b> The lock guards the fields declared after it, the {@link GroupQueue} and its groups. It is held to
- * evaluate conditions and copy records, never during I/O. Once a group is taken its records are immutable, so the
- * leader reads them without the lock while other threads evaluate conditions against them. Leader-only state in
+ * evaluate conditions and copy records, never to append or fsync. It may cover a query of the free space, a hint lookup
+ * while the keydir loads, and a task of {@link #atRest}. Once a group is taken its records are immutable, so the leader
+ * reads them without the lock while other threads evaluate conditions against them. Leader-only state in
  * {@link GroupCommit}, {@link ActiveLog} and {@link KeydirUpdater} needs no lock of its own: leadership changes hands
  * under this lock, so each leader sees its predecessor's writes.
  *
@@ -160,9 +161,7 @@ public final class WriteQueue implements Barrier {
      * conditions.
      */
     public <R> CompletableFuture<R> writeAsync(WriteRequest request, Overflow overflow, Supplier<R> result) {
-        // Start both first: if a thread cannot be created, the write must not join a group.
-        committer.start();
-        completer.start();
+        completer.ensureProgress(); // before the write joins a group
         if (request.isLarge()) {
             // Block or reject before allocating memory for the copy.
             lock();
@@ -192,7 +191,7 @@ public final class WriteQueue implements Barrier {
                 lock.unlock();
             }
             if (lead) {
-                committer.execute(asLeader);
+                committer.executeOrRun(asLeader);
             }
             return future;
         }
@@ -411,7 +410,7 @@ public final class WriteQueue implements Barrier {
             ended.endAll(failure);
         }
         if (leadInBackground) {
-            committer.execute(asLeader);
+            committer.executeOrRun(asLeader);
         }
         return keepsLead;
     }

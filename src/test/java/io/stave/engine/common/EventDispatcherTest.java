@@ -38,7 +38,7 @@ class EventDispatcherTest {
                         }
                     }
                 },
-                false);
+                EngineSettings.DEFAULT);
         events.room(ROOM);
         inside.await();
         for (int i = 0; i < EventDispatcher.MAX_QUEUED_EVENTS + 500; i++) {
@@ -61,7 +61,7 @@ class EventDispatcherTest {
                         delivered.incrementAndGet();
                     }
                 },
-                true);
+                EngineSettings.INLINE);
         for (int round = 0; round < 2; round++) {
             for (int i = 0; i < 2 * EventDispatcher.MAX_CORRUPT_LOCATIONS; i++) {
                 CorruptionException damage = new CorruptionException("7.seg", i, "this", "that");

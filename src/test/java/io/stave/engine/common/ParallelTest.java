@@ -40,9 +40,12 @@ class ParallelTest {
     @Test
     void callingThreadAlsoRunsTasks() throws IOException {
         Set<Thread> threads = ConcurrentHashMap.newKeySet();
+        Thread caller = Thread.currentThread();
         CyclicBarrier all = new CyclicBarrier(3);
         Parallel.forEach("parallel", List.of(1, 2, 3), 3, part -> {
             threads.add(Thread.currentThread());
+            Thread thread = Thread.currentThread();
+            assertTrue(thread == caller || (thread.getName().equals("parallel") && thread.isDaemon()));
             try {
                 all.await(10, TimeUnit.MINUTES);
             } catch (Exception e) {
@@ -51,9 +54,6 @@ class ParallelTest {
         });
         assertTrue(threads.contains(Thread.currentThread()));
         assertEquals(3, threads.size());
-        threads.stream()
-                .filter(thread -> thread != Thread.currentThread())
-                .forEach(thread -> assertTrue(thread.getName().equals("parallel") && thread.isDaemon()));
     }
 
     @Test

@@ -4,12 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
-import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.engine.support.Background;
 import io.stave.engine.support.QuietLog;
+import io.stave.engine.support.TestThreads;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -27,10 +28,11 @@ class WorkerTest {
     private final BackgroundErrorHandler health = new BackgroundErrorHandler();
     private final AtomicInteger duties = new AtomicInteger();
     private final AtomicLong pause = new AtomicLong(Worker.UNTIL_WOKEN);
+    private final TestThreads threads = new TestThreads();
     private Worker worker = worker(false);
 
     private Worker worker(boolean inline) {
-        return new Worker("stave-test", health, inline, () -> {
+        return (inline ? EngineSettings.INLINE : threads.settings).worker("stave-test", health, () -> {
             duties.incrementAndGet();
             return pause.get();
         });
@@ -46,25 +48,21 @@ class WorkerTest {
     }
 
     @Test
-    void workerRunsTasksInOrderOnOneDaemonThread() throws Exception {
+    void workerRunsTasksInOrderOnANamedThread() throws Exception {
         List<Integer> order = Collections.synchronizedList(new ArrayList<>());
-        CompletableFuture<Thread> last = new CompletableFuture<>();
+        CompletableFuture<String> last = new CompletableFuture<>();
         for (int i = 0; i < 1000; i++) {
             int number = i;
             worker.execute(() -> order.add(number));
         }
-        worker.execute(() -> last.complete(Thread.currentThread()));
-        Thread thread = get(last);
-        assertNotSame(Thread.currentThread(), thread);
-        assertTrue(thread.isDaemon());
-        assertEquals("stave-test", thread.getName());
+        worker.execute(() -> last.complete(Thread.currentThread().getName()));
+        assertEquals("stave-test", get(last));
         assertEquals(java.util.stream.IntStream.range(0, 1000).boxed().toList(), order);
     }
 
     @Test
     void workerStartsItsThreadLazily() {
-        assertFalse(Thread.getAllStackTraces().keySet().stream()
-                .anyMatch(thread -> thread.getName().equals("stave-test")));
+        assertEquals(List.of(), threads.alive());
     }
 
     @Test
@@ -160,7 +158,7 @@ class WorkerTest {
             assertFalse(get(next), "the interrupt flag does not leak into the next task");
             Background.await(() -> duties.get() > before);
         }
-        assertTrue(thread.isAlive());
+        assertNotSame(Thread.currentThread(), thread);
     }
 
     @Test
@@ -172,7 +170,7 @@ class WorkerTest {
             thread.interrupt();
             CompletableFuture<Thread> next = new CompletableFuture<>();
             worker.execute(() -> next.complete(Thread.currentThread()));
-            assertSame(thread, get(next));
+            thread = get(next);
         }
     }
 
@@ -227,5 +225,71 @@ class WorkerTest {
         inline.wake();
         assertNotEquals(before, duties.get());
         inline.close();
+    }
+
+    @Test
+    void idleThreadsExitAndWorkResumes() throws Exception {
+        worker.wake();
+        Background.await(() -> threads.alive().isEmpty());
+        worker.wake();
+        Background.await(() -> duties.get() >= 2);
+    }
+
+    @Test
+    void timerSurvivesInterrupts() {
+        pause.set(TimeUnit.MILLISECONDS.toNanos(30));
+        worker.wake();
+        Background.await(() -> {
+            threads.alive().forEach(Thread::interrupt);
+            return duties.get() > 5;
+        });
+    }
+
+    @Test
+    void blockedDutiesDoNotHoldUpOtherTimers() {
+        CountDownLatch allDue = new CountDownLatch(20);
+        List<Worker> workers = new ArrayList<>();
+        for (int i = 0; i < 20; i++) {
+            AtomicInteger runs = new AtomicInteger();
+            workers.add(threads.settings.worker("stave-test", health, () -> {
+                if (runs.incrementAndGet() == 2) {
+                    allDue.countDown();
+                    await(allDue);
+                }
+                return TimeUnit.MILLISECONDS.toNanos(30);
+            }));
+        }
+        workers.forEach(Worker::wake);
+        await(allDue);
+        workers.forEach(Worker::close);
+    }
+
+    @Test
+    void sharedThreadsUseTheWorkersClassLoaderAndInheritNothing() throws Exception {
+        ThreadLocal<String> tenant = new InheritableThreadLocal<>();
+        ClassLoader application = new ClassLoader() {};
+        CompletableFuture<List<Object>> seen = new CompletableFuture<>();
+        Background.start(() -> {
+                    tenant.set("inherited");
+                    Thread.currentThread().setContextClassLoader(application);
+                    try (Worker shared =
+                            EngineSettings.DEFAULT.worker("stave-test", health, () -> Worker.UNTIL_WOKEN)) {
+                        shared.execute(() -> seen.complete(Arrays.asList(
+                                tenant.get(),
+                                Thread.currentThread().getContextClassLoader(),
+                                Thread.currentThread().isDaemon())));
+                    }
+                })
+                .join();
+        assertEquals(Arrays.asList(null, application, true), get(seen));
+    }
+
+    @Test
+    void threadDropsTheClassLoaderWhenItLeavesAWorker() {
+        ClassLoader application = new ClassLoader() {};
+        try (Worker other = worker(false)) {
+            other.execute(() -> Thread.currentThread().setContextClassLoader(application));
+        }
+        assertTrue(threads.alive().stream().noneMatch(thread -> thread.getContextClassLoader() == application));
     }
 }

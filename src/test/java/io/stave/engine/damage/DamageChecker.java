@@ -9,6 +9,7 @@ import io.stave.StaveException;
 import io.stave.StoreIOException;
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Operation;
 import io.stave.engine.io.SimulatedDirectory;
@@ -84,7 +85,8 @@ final class DamageChecker {
      */
     void readFromHints() {
         SimulatedDirectory disk = store.disk();
-        try (ReadOnlyStave open = ReadOnlyEngine.open(guarded(disk), StoreImageBuilder.OPTIONS, true, 0)) {
+        try (ReadOnlyStave open =
+                ReadOnlyEngine.open(guarded(disk), StoreImageBuilder.OPTIONS, EngineSettings.INLINE.withEagerKeys(0))) {
             int unused = state(ObservedState.of(open, image.keys()));
         } catch (StaveException e) {
             checkRefusal(e);

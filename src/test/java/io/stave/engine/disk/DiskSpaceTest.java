@@ -13,6 +13,7 @@ import io.stave.Stave;
 import io.stave.StoreFullException;
 import io.stave.StoreListener;
 import io.stave.engine.Engine;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.Mapping;
@@ -61,7 +62,7 @@ class DiskSpaceTest {
                     new SegmentSizing(live, MergePolicy.automatic(), segmentLength, 1L << 40),
                     Reserve.open(directory),
                     refusals::incrementAndGet,
-                    new EventDispatcher(Path.of("test"), StoreListener.NONE, true));
+                    new EventDispatcher(Path.of("test"), StoreListener.NONE, EngineSettings.INLINE));
         } catch (IOException e) {
             throw new AssertionError(e);
         }

@@ -11,6 +11,7 @@ import io.stave.StoreFullException;
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.StoreInternals;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
@@ -175,7 +176,8 @@ final class RecoveryChecker {
     private void recoverInBackground(Stave recovered, Map<Integer, ModelValue> contents) {
         SimulatedDirectory directory = copy(left);
         directory.capacity(AMPLE_CAPACITY);
-        try (Stave store = Engine.open(directory, ScriptedStore.OPTIONS.clock(clock), true, 0)) {
+        try (Stave store =
+                Engine.open(directory, ScriptedStore.OPTIONS.clock(clock), EngineSettings.INLINE.withEagerKeys(0))) {
             do {
                 assertEquals(contents, StoreModel.contents(store), "while the keydir is loading");
             } while (StoreInternals.loadNextHint(store));

@@ -18,6 +18,7 @@ import io.stave.StoreIOException;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.faults.Ceilings;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
@@ -29,7 +30,6 @@ import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.model.StoreModel;
-import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.support.TestClock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -123,7 +123,7 @@ final class ScriptedStore {
     }
 
     void open() {
-        open(true, KeydirLoad.EAGER_KEYS);
+        open(true, EngineSettings.DEFAULT.eagerKeys());
     }
 
     /**
@@ -132,7 +132,7 @@ final class ScriptedStore {
      * unpredictable time.
      */
     void openWithSealerHeld() {
-        open(false, KeydirLoad.EAGER_KEYS);
+        open(false, EngineSettings.DEFAULT.eagerKeys());
     }
 
     /** Opens the store like a large one: it serves from its hints until {@link #loadHint} has loaded them. */
@@ -155,7 +155,8 @@ final class ScriptedStore {
         process.holdHints(!inline);
         begin("open", List.of());
         StoreDirectory seen = InterceptingDirectory.before(process, (what, file) -> watch.observe());
-        Stave opened = Engine.open(seen, options.clock(clock), inline, eagerKeys);
+        Stave opened = Engine.open(
+                seen, options.clock(clock), EngineSettings.of(inline).withEagerKeys(eagerKeys));
         StoreInternals.periodicSync(opened).neverIdle();
         store = opened;
         if (killed) {

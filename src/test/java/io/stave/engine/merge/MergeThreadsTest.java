@@ -307,7 +307,7 @@ class MergeThreadsTest extends MergeStores {
             if (act == FileOp.FORCE && GateDirectory.segment(name) && failed.compareAndSet(false, true)) {
                 forcing.countDown();
                 Thread other = reading.join();
-                Background.await(() -> !other.isAlive());
+                Background.await(() -> !other.getName().equals(THREAD));
                 throw new IOException("Input/output error");
             }
         });

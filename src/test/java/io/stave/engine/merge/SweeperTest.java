@@ -16,6 +16,7 @@ import io.stave.TestDepth;
 import io.stave.engine.StoreCloser;
 import io.stave.engine.StoreComponents;
 import io.stave.engine.StoreOpener;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.CrashState;
@@ -57,7 +58,7 @@ class SweeperTest {
 
     @BeforeEach
     void open() throws IOException {
-        components = StoreOpener.open(directory, options, true);
+        components = StoreOpener.open(directory, options, EngineSettings.INLINE);
         closing = new StoreCloser(components);
     }
 
@@ -209,7 +210,7 @@ class SweeperTest {
             closing.close();
             files = new SimulatedDirectory();
             directory = new GateDirectory(files);
-            components = StoreOpener.open(directory, options.mergePolicy(policy), false);
+            components = StoreOpener.open(directory, options.mergePolicy(policy), EngineSettings.DEFAULT);
             closing = new StoreCloser(components);
             put("early", 100, START + 1);
             put("late", 100, START + 100_000_000);

@@ -9,6 +9,7 @@ import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.SimulatedDirectory;
@@ -114,7 +115,7 @@ public final class SimulatedModelDisk implements ModelDisk {
     public void compareRecoveries() throws IOException {
         List<String> hints =
                 directory.list().stream().filter(name -> name.endsWith(".hint")).toList();
-        try (Stave deferred = Engine.open(without(List.of()), options, true, 0);
+        try (Stave deferred = Engine.open(without(List.of()), options, EngineSettings.INLINE.withEagerKeys(0));
                 Stave hinted = Engine.open(without(List.of()), options, true);
                 Stave scanned = Engine.open(without(hints), options, true)) {
             Map<Integer, ModelValue> expected = StoreModel.contents(scanned);

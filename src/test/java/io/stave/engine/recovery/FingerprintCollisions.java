@@ -13,6 +13,7 @@ import io.stave.RecoveryReport;
 import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.engine.Engine;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.manifest.ListedSegment;
@@ -103,7 +104,7 @@ public final class FingerprintCollisions {
         assertTrue(sealed.segmentsFromHints() > 2, sealed::describe);
         assertEquals(0, sealed.segmentsScanned());
         again();
-        try (Stave store = Engine.open(directory, OPTIONS, true, 0)) {
+        try (Stave store = Engine.open(directory, OPTIONS, EngineSettings.INLINE.withEagerKeys(0))) {
             verify(store); // served from the hints
             store.merge();
             verify(store);
@@ -120,7 +121,7 @@ public final class FingerprintCollisions {
 
         makeHintsByFingerprints();
         again();
-        try (Stave store = Engine.open(directory, OPTIONS, true, 0)) {
+        try (Stave store = Engine.open(directory, OPTIONS, EngineSettings.INLINE.withEagerKeys(0))) {
             verify(store);
         }
     }

@@ -26,6 +26,7 @@ import io.stave.StoreFailedException;
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.StoreInternals;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
@@ -138,7 +139,8 @@ class KeydirLoadTest {
     void readerRefreshesWhileItsKeydirLoads() throws IOException {
         createStore();
         try (Stave writer = Engine.open(new SimulatedProcess(disk), OPTIONS, true);
-                ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, true, 0)) {
+                ReadOnlyStave reader = ReadOnlyEngine.open(
+                        new SimulatedProcess(disk), OPTIONS, EngineSettings.INLINE.withEagerKeys(0))) {
             assertContents(reader);
             for (int round = 0; round < 6; round++) {
                 write(writer, 8);
@@ -157,7 +159,7 @@ class KeydirLoadTest {
     void concurrentWritesAreNeverOverwrittenByTheLoader() throws IOException {
         createStore();
         for (int life = 0; life < 20; life++) {
-            try (Stave store = Engine.open(disk, OPTIONS, false, 0)) {
+            try (Stave store = Engine.open(disk, OPTIONS, EngineSettings.DEFAULT.withEagerKeys(0))) {
                 for (int step = 0; step < 10; step++) {
                     write(store, 1);
                     assertContents(store);
@@ -174,7 +176,7 @@ class KeydirLoadTest {
         createStore();
         GateDirectory directory = new GateDirectory(disk);
         Gate loader = directory.hold(FileOp.READ, name -> name.equals(HintFile.name(1)) && isLoaderThread());
-        try (Stave store = Engine.open(directory, OPTIONS, false, 0)) {
+        try (Stave store = Engine.open(directory, OPTIONS, EngineSettings.DEFAULT.withEagerKeys(0))) {
             loader.awaitArrivals(1);
             Background<MergeReport> merge = Background.run(store::merge).awaitWaiting();
             Background<Stats> stats = Background.run(store::stats).awaitWaiting();
@@ -200,7 +202,7 @@ class KeydirLoadTest {
         createStore();
         GateDirectory directory = new GateDirectory(disk);
         List<String> written = new ArrayList<>();
-        Stave store = Engine.open(directory, OPTIONS, true, 0);
+        Stave store = Engine.open(directory, OPTIONS, EngineSettings.INLINE.withEagerKeys(0));
         assertContents(store);
         directory.rule((act, name, position, length) -> {
             if (act == FileOp.WRITE) {
@@ -219,7 +221,7 @@ class KeydirLoadTest {
         for (int offset = 0; offset < intact.length; offset++) {
             SimulatedDirectory copy = disk.afterCrash(CrashState.everything());
             copy.damage(name, flipped(intact, offset));
-            try (Stave store = Engine.open(copy, OPTIONS, true, 0)) {
+            try (Stave store = Engine.open(copy, OPTIONS, EngineSettings.INLINE.withEagerKeys(0))) {
                 assertContents(store);
                 assertEquals(expected.size(), store.stats().keys());
                 assertArrayEquals(intact, copy.content(name), "offset " + offset);
@@ -292,7 +294,7 @@ class KeydirLoadTest {
     }
 
     private Stave openDeferred() {
-        Stave store = Engine.open(disk, OPTIONS, true, 0);
+        Stave store = Engine.open(disk, OPTIONS, EngineSettings.INLINE.withEagerKeys(0));
         assertTrue(StoreInternals.keydirLoad(store).isDeferred());
         return store;
     }

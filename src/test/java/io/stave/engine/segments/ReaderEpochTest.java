@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.engine.common.BackgroundErrorHandler;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.support.Background;
 import java.util.ArrayList;
 import java.util.List;
@@ -166,7 +167,7 @@ class ReaderEpochTest {
     @Test
     void reclaimerCloseWaitsForActiveReaders() throws Exception {
         for (boolean inline : new boolean[] {true, false}) {
-            Reclaimer reclaimer = new Reclaimer(epoch, new BackgroundErrorHandler(), inline);
+            Reclaimer reclaimer = new Reclaimer(epoch, new BackgroundErrorHandler(), EngineSettings.of(inline));
             reclaimer.retire(freed::incrementAndGet);
             int slot = epoch.enter();
             Background<Boolean> closer = Background.start(reclaimer::close);
@@ -180,7 +181,7 @@ class ReaderEpochTest {
 
     @Test
     void reclaimerFreesInBackgroundOnceReadersLeave() {
-        Reclaimer reclaimer = new Reclaimer(epoch, new BackgroundErrorHandler(), false);
+        Reclaimer reclaimer = new Reclaimer(epoch, new BackgroundErrorHandler(), EngineSettings.DEFAULT);
         for (int i = 1; i <= 50; i++) {
             int slot = epoch.enter();
             reclaimer.retire(freed::incrementAndGet);

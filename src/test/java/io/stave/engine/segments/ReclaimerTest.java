@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.engine.common.BackgroundErrorHandler;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.QuietLog;
 import java.util.concurrent.CountDownLatch;
@@ -18,7 +19,7 @@ class ReclaimerTest {
     private final ReaderEpoch epoch = new ReaderEpoch();
 
     private Reclaimer reclaimer(boolean inline) {
-        return new Reclaimer(epoch, new BackgroundErrorHandler(), inline);
+        return new Reclaimer(epoch, new BackgroundErrorHandler(), EngineSettings.of(inline));
     }
 
     @Test
@@ -87,7 +88,7 @@ class ReclaimerTest {
     /** A JVM error may hit a thread between its read and its exit from the epoch. */
     @Test
     void closeTimesOutOnStuckReaderWithoutFreeing() {
-        Reclaimer reclaimer = new Reclaimer(epoch, new BackgroundErrorHandler(), false, 1_000_000);
+        Reclaimer reclaimer = new Reclaimer(epoch, new BackgroundErrorHandler(), EngineSettings.DEFAULT, 1_000_000);
         AtomicInteger freed = new AtomicInteger();
         int unused = epoch.enter();
         reclaimer.retire(freed::incrementAndGet);

@@ -3,6 +3,7 @@ package io.stave.engine.stats;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.MergePolicy;
@@ -11,7 +12,6 @@ import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
-import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.RealDirectory;
@@ -173,11 +173,14 @@ class StatsFileTest {
                 assertTrue(bytes > 100, "the requested space is the length of the file");
                 return asked.incrementAndGet() == 1;
             };
-            StatsFile file = new StatsFile(directory, store::stats, room, new BackgroundErrorHandler(), false);
-            file.start();
-            Background.await(() -> asked.get() == 1);
+            StatsFile file = new StatsFile(directory, store::stats, room);
+            assertTrue(file.update());
             store.put(KEY, new byte[100]);
-            Background.await(() -> asked.get() >= 2);
+            assertThrows(NoSpaceException.class, () -> {
+                while (!file.update()) {
+                    Thread.yield();
+                }
+            });
             assertEquals(List.of(StatsFile.NAME), directory.list());
             assertTrue(new String(directory.content(StatsFile.NAME), StandardCharsets.UTF_8).contains("\nkeys 0\n"));
             file.close();

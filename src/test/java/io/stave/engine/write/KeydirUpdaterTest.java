@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.StoreListener;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.Counters;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeyBytes;
@@ -49,14 +50,15 @@ class KeydirUpdaterTest {
     private final KeyHash hash = new KeyHash(1, 2);
     private final ReaderEpoch epoch = new ReaderEpoch();
     private final ExpiryClock clock = ExpiryClock.of(InstantSource.system());
-    private final EventDispatcher events = new EventDispatcher(Path.of("test"), StoreListener.NONE, true);
+    private final EventDispatcher events =
+            new EventDispatcher(Path.of("test"), StoreListener.NONE, EngineSettings.INLINE);
     private final BlobFiles files = new BlobFiles(directory, events, false);
     private final LiveBlobs blobs = new LiveBlobs();
     private final ReadContext store = new ReadContext(directory, hash, keydir, segments, epoch, clock, events, files);
     private final Snapshots snapshots = new Snapshots(
             store,
             new ReadPath(store, new Counters(), new ReadLatency()),
-            new Reclaimer(epoch, new BackgroundErrorHandler(), true),
+            new Reclaimer(epoch, new BackgroundErrorHandler(), EngineSettings.INLINE),
             new BackgroundErrorHandler(),
             1 << 20,
             0);

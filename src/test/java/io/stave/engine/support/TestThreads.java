@@ -1,0 +1,42 @@
+package io.stave.engine.support;
+
+import io.stave.engine.common.EngineSettings;
+import io.stave.engine.common.Scheduler;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** A private scheduler whose threads a test can count and limit. */
+public final class TestThreads {
+
+    private final List<Thread> started = new CopyOnWriteArrayList<>();
+    private volatile int limit = Integer.MAX_VALUE;
+
+    public final EngineSettings settings =
+            new EngineSettings(new Scheduler(this::create), EngineSettings.DEFAULT.eagerKeys());
+
+    private Thread create(Runnable body) {
+        Thread thread = new Thread(body) {
+            @Override
+            public void start() {
+                synchronized (started) {
+                    if (alive().size() >= limit) {
+                        throw new OutOfMemoryError("unable to create native thread, says this test");
+                    }
+                    started.add(this);
+                    super.start();
+                }
+            }
+        };
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    /** Refuses new threads while this many are alive. */
+    public void limit(int threads) {
+        limit = threads;
+    }
+
+    public List<Thread> alive() {
+        return started.stream().filter(Thread::isAlive).toList();
+    }
+}
