@@ -25,6 +25,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -79,7 +80,11 @@ class ApplicationCrashIT {
     }
 
     @Test
+    @Tag("proof")
     void soundWorkloadPassesEveryKindOfFaultAndLeavesNothing() throws IOException {
+        String sample =
+                "after write 7,batch: last,roll: new,seal: before hint,hint: renamed,merge: before commit,close: synced,"
+                        + "recovery: planned,create: after,fsync fails: segment,write fails: halfway,snapshot:";
         CrashTest.of((store, done) -> {
                     for (int i = 0; i < 30; i++) {
                         String id = "\u00e9\\n\n" + i;
@@ -92,6 +97,7 @@ class ApplicationCrashIT {
                         System.out.print("no newline");
                     }
                 })
+                .only(System.getProperty("proof") == null ? sample : "")
                 .verify((store, done) -> {
                     done.forEach(id -> assertEquals("order", strings(store).get(id)));
                     assertTrue(Set.of(0L, 2L).contains(store.stats().keys() - 2L * done.size()));
