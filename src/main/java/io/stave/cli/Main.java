@@ -14,6 +14,7 @@ import io.stave.cli.data.ImportCommand;
 import io.stave.cli.data.PutCommand;
 import io.stave.cli.data.ScanCommand;
 import io.stave.cli.inspect.InfoCommand;
+import io.stave.cli.inspect.ManifestCommand;
 import io.stave.cli.inspect.StatsCommand;
 import io.stave.cli.inspect.VerifyCommand;
 import io.stave.cli.report.ReportCommand;
@@ -97,6 +98,7 @@ public final class Main implements Runnable {
         COMMANDS.put("verify", VerifyCommand.class);
         COMMANDS.put("hint", HintCommand.class);
         COMMANDS.put("segment", SegmentCommand.class);
+        COMMANDS.put("manifest", ManifestCommand.class);
         COMMANDS.put("merge", MergeCommand.class);
         COMMANDS.put("checkpoint", CheckpointCommand.class);
         COMMANDS.put("restore", RestoreCommand.class);

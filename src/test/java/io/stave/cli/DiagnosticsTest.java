@@ -88,7 +88,7 @@ class DiagnosticsTest {
     }
 
     @Test
-    void dumpListsTheEntriesBeforeADamagedBlock() throws IOException {
+    void dumpListsTheEntriesAroundADamagedBlock() throws IOException {
         try (Stave store = Stave.open(directory, Options.defaults().durability(Durability.OS))) {
             for (int i = 1000; i < 1400; i++) {
                 store.put(("key" + i).getBytes(ISO_8859_1), new byte[1]);
@@ -97,7 +97,8 @@ class DiagnosticsTest {
         flip(directory.resolve(HINT), 5000);
         String printed = assertPrints(3, "key1000", "hint", "dump", directory, 1);
         assertTrue(printed.contains("the block with checksum"), printed);
-        assertFalse(printed.contains("key1399"), printed);
+        assertFalse(printed.contains("key1200"), printed);
+        assertTrue(printed.contains("key1399"), printed);
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.stave.ReadOnlyStave;
 import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.BytesOptions;
 import io.stave.cli.common.CommandException;
+import io.stave.cli.common.KeySpaces;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ProgressReporter;
@@ -84,7 +85,9 @@ public final class ChangesCommand extends StoreCommand {
     /** Prints a line immediately. Returns false if the pipe is closed. */
     private boolean print(Change change, ByteEncoding form) {
         String what = change.deleted() ? "delete" : "put";
-        terminal.out().println(change.version() + "\t" + what + "\t" + form.show(change.key()));
+        terminal.out()
+                .println(change.version() + "\t" + what + "\t"
+                        + (terminal.interactive() ? KeySpaces.readable(change.key(), form) : form.show(change.key())));
         return !terminal.out().checkError();
     }
 }

@@ -4,6 +4,7 @@ import io.stave.Stave;
 import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.BytesOptions;
 import io.stave.cli.common.CommandException;
+import io.stave.cli.common.SpaceOption;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ProgressReporter;
@@ -49,6 +50,9 @@ public final class DeleteCommand extends StoreCommand {
     @Mixin
     private final BytesOptions bytes = new BytesOptions();
 
+    @Mixin
+    private final SpaceOption space = new SpaceOption();
+
     public DeleteCommand(Terminal terminal) {
         super(terminal);
     }
@@ -63,11 +67,11 @@ public final class DeleteCommand extends StoreCommand {
         }
         byte[] given = one == null ? begin : one;
         // An empty prefix is probably an unset shell variable, and would delete everything.
-        if (given == null || given.length == 0 || given.length > Stave.MAX_KEY_LENGTH) {
+        if (given == null || given.length == 0 || space.stored(given).length > Stave.MAX_KEY_LENGTH) {
             throw usage("a key or prefix must be 1 to " + Stave.MAX_KEY_LENGTH + " bytes");
         }
         try (Stave store = openForWriting(false, progress)) {
-            long done = one == null ? store.deletePrefix(given) : store.delete(given);
+            long done = one == null ? store.deletePrefix(space.stored(given)) : store.delete(space.stored(given));
             progress.close();
             if (done == 0) {
                 throw new CommandException(

@@ -54,10 +54,10 @@ public final class GetCommand extends KeyCommand {
             progress.close();
             if (value == null) {
                 rejectServerStore(store);
-                throw new CommandException(ExitCode.FAILED, "key not found: " + form().show(key));
+                throw new CommandException(ExitCode.FAILED, "key not found: " + form().show(space.relative(key)));
             }
             if (json) {
-                printJson(key, value);
+                printJson(space.relative(key), value);
             } else if (!LargeValues.isLarge(value.size())) {
                 print(value.stream().readAllBytes());
             } else {

@@ -3,6 +3,7 @@ package io.stave.cli.data;
 import io.stave.Stave;
 import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.BytesOptions;
+import io.stave.cli.common.SpaceOption;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.Terminal;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,9 @@ abstract class KeyCommand extends StoreCommand {
     @Mixin
     private final BytesOptions bytes = new BytesOptions();
 
+    @Mixin
+    final SpaceOption space = new SpaceOption();
+
     KeyCommand(Terminal terminal) {
         super(terminal);
     }
@@ -32,7 +36,7 @@ abstract class KeyCommand extends StoreCommand {
 
     /** Parses and validates the KEY argument. */
     final byte[] key() {
-        byte[] parsed = parse("key", String.valueOf(key));
+        byte[] parsed = space.stored(parse("key", String.valueOf(key)));
         if (parsed.length == 0 || parsed.length > Stave.MAX_KEY_LENGTH) {
             throw usage("a key must be 1 to " + Stave.MAX_KEY_LENGTH + " bytes, got " + parsed.length);
         }

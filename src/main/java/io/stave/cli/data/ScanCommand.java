@@ -7,8 +7,11 @@ import io.stave.ReadOnlyStave;
 import io.stave.StoredRecord;
 import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.BytesOptions;
+import io.stave.cli.common.KeySpaces;
+import io.stave.cli.common.RangeOptions;
 import io.stave.cli.common.ReportingVisitor;
 import io.stave.cli.common.ScanStopped;
+import io.stave.cli.common.SpaceOption;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.LineBuffer;
@@ -28,7 +31,7 @@ import picocli.CommandLine.Option;
         header = "List keys and values.",
         description = {
             "",
-            "Prints a line for each key: the key, a tab, and the value. With --prefix, --from or --to, only matching keys are read, in byte order; otherwise the order is unspecified. For a large value stored in a blob file, only the length is printed. Takes no lock. Damaged records are reported on standard error and skipped;"
+            "Prints a line for each key: the key, a tab, and the value. With --space, --prefix, --from or --to, only matching keys are read, in byte order; otherwise the order is unspecified. For a large value stored in a blob file, only the length is printed. Takes no lock. Damaged records are reported on standard error and skipped;"
                     + " the exit code is then 3.",
             ""
         },
@@ -45,20 +48,11 @@ public final class ScanCommand extends StoreCommand {
     @Mixin
     private final BytesOptions bytes = new BytesOptions();
 
-    @Option(
-            names = "--prefix",
-            paramLabel = "KEY",
-            description = "Print only keys that start with this: text, or '0x' and hexadecimal digits.")
-    private @Nullable String prefix;
+    @Mixin
+    private final SpaceOption space = new SpaceOption();
 
-    @Option(names = "--from", paramLabel = "KEY", description = "Start at this key (inclusive), in key order.")
-    private @Nullable String from;
-
-    @Option(names = "--to", paramLabel = "KEY", description = "Stop at this key (exclusive), in key order.")
-    private @Nullable String to;
-
-    @Option(names = "--limit", paramLabel = "COUNT", description = "Print at most this many entries.")
-    private long limit = Long.MAX_VALUE;
+    @Mixin
+    private final RangeOptions range = new RangeOptions();
 
     @Option(names = "--keys", description = "Print keys without values.")
     private boolean keysOnly;
@@ -70,24 +64,17 @@ public final class ScanCommand extends StoreCommand {
     @Override
     protected int run(ProgressReporter progress) throws IOException {
         ByteEncoding form = bytes.form();
-        byte[] begin = key(prefix, form);
-        byte[] first = key(from, form);
-        byte[] end = key(to, form);
-        if (begin != null && (first != null || end != null)) {
-            throw usage("--prefix cannot be combined with --from or --to");
-        }
+        RangeOptions.Bounds bounds = range.bounds(this, space, form);
         try (ReadOnlyStave store = openReadOnly(progress);
                 LineBuffer lines = new LineBuffer(terminal.out())) {
             progress.close();
             PrintingVisitor listing = new PrintingVisitor(lines, form);
-            if (limit <= 0) {
+            if (range.limit() <= 0) {
                 return ExitCode.OK;
             }
             ScanStopped.catching(() -> {
-                if (begin != null) {
-                    listing.inOrder(store, store.prefix(begin));
-                } else if (first != null || end != null) {
-                    listing.inOrder(store, store.range(first, end));
+                if (bounds != null) {
+                    listing.inOrder(store, store.range(bounds.from(), bounds.to()));
                 } else {
                     store.walk(listing);
                 }
@@ -116,8 +103,11 @@ public final class ScanCommand extends StoreCommand {
         }
 
         private void line(byte[] key, String rest) {
-            boolean read = lines.line(form.show(key) + rest);
-            if (++count == limit || !read) {
+            // Scripts get keys that they can pass back as arguments.
+            boolean readable = terminal.interactive() && !space.isSelected();
+            boolean read =
+                    lines.line((readable ? KeySpaces.readable(key, form) : form.show(space.relative(key))) + rest);
+            if (++count == range.limit() || !read) {
                 throw new ScanStopped();
             }
         }
@@ -131,8 +121,8 @@ public final class ScanCommand extends StoreCommand {
             return "<large value of " + Units.counted(length, "byte") + ">";
         }
 
-        void inOrder(ReadOnlyStave store, Range range) {
-            try (Range.Cursor<byte[]> keys = range.keys()) {
+        void inOrder(ReadOnlyStave store, Range selected) {
+            try (Range.Cursor<byte[]> keys = selected.keys()) {
                 for (byte[] key = next(keys); key != null; key = next(keys)) {
                     show(store, key);
                 }

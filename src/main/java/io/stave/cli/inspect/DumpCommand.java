@@ -1,7 +1,9 @@
 package io.stave.cli.inspect;
 
+import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.BytesOptions;
 import io.stave.cli.common.Json;
+import io.stave.cli.common.KeySpaces;
 import io.stave.cli.common.ScanStopped;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.ExitCode;
@@ -43,6 +45,7 @@ abstract class DumpCommand extends StoreCommand {
 
     @Override
     protected final int run(ProgressReporter progress) throws IOException {
+        parseOptions();
         String name = segmentName(segment);
         Path file = standaloneFile(segment);
         if (file == null && name != null) {
@@ -62,6 +65,9 @@ abstract class DumpCommand extends StoreCommand {
         }
     }
 
+    /** Rejects invalid options before anything is printed. */
+    void parseOptions() {}
+
     private interface Dump {
         HasAnomalies to(Consumer<Line> out) throws IOException;
     }
@@ -75,7 +81,7 @@ abstract class DumpCommand extends StoreCommand {
                 lines.line(Line.header(style));
             }
             HasAnomalies found = dump.to(line -> {
-                if (!lines.line(json ? Json.line(line) : line.text(style))) {
+                if (!lines.line(json ? Json.line(line) : line.text(style, bytes.form()))) {
                     throw new ScanStopped();
                 }
             });
@@ -87,7 +93,7 @@ abstract class DumpCommand extends StoreCommand {
         }
     }
 
-    /** Prints the records, and returns any damage that cut the listing short. */
+    /** Prints the records, and returns any damage. */
     abstract HasAnomalies dump(SegmentFiles files, Consumer<Line> out) throws IOException;
 
     /**
@@ -122,11 +128,11 @@ abstract class DumpCommand extends StoreCommand {
         }
 
         /** Formats the record as a table row. */
-        String text(Style style) {
+        String text(Style style, ByteEncoding form) {
             return Text.right(Long.toString(offset), 12)
                     + Text.right(Integer.toString(length), 10)
                     + Text.right(Long.toString(version), 12)
-                    + "  " + Text.left(kind, 9) + (batch ? "+" : " ") + " " + key
+                    + "  " + Text.left(kind, 9) + (batch ? "+" : " ") + " " + KeySpaces.readable(key, form)
                     + (value == null ? "" : style.dim("  = ") + Text.shorten(value, MAX_VALUE_WIDTH, style))
                     + (expires == null ? "" : style.dim("  expires " + expires));
         }

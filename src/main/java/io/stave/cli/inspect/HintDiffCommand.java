@@ -1,6 +1,7 @@
 package io.stave.cli.inspect;
 
 import io.stave.cli.common.BytesOptions;
+import io.stave.cli.common.KeySpaces;
 import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
@@ -64,7 +65,7 @@ public final class HintDiffCommand extends SingleSegmentCommand<HintDiff.Result>
             table.row(
                     Units.count(difference.offset()),
                     difference.kind().name().toLowerCase(Locale.ROOT),
-                    Text.shorten(difference.key(), MAX_KEY_WIDTH, style),
+                    Text.shorten(KeySpaces.readable(difference.key(), bytes.form()), MAX_KEY_WIDTH, style),
                     difference.hint(),
                     difference.segment());
         }

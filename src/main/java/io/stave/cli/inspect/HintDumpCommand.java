@@ -1,5 +1,7 @@
 package io.stave.cli.inspect;
 
+import io.stave.cli.common.RangeOptions;
+import io.stave.cli.common.SpaceOption;
 import io.stave.cli.terminal.Terminal;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintCursor;
@@ -10,7 +12,9 @@ import io.stave.engine.io.FileWindow;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 
 /** {@code stave hint dump}: lists the entries of a hint. */
 @Command(
@@ -19,7 +23,7 @@ import picocli.CommandLine.Command;
         description = {
             "",
             "Prints the newest record of each key in the segment: offset, length, version, kind, key and"
-                    + " expiry, sorted by offset. If a block is damaged, prints the entries before it in the order of"
+                    + " expiry, sorted by offset. If a block is damaged, prints all other entries in the order of"
                     + " the file, reports the damage on standard error, and exits with 3.",
             ""
         },
@@ -27,12 +31,27 @@ import picocli.CommandLine.Command;
             "",
             "Examples:",
             "  stave hint dump my-store 7 | less",
+            "  stave hint dump --space=users --prefix=a --limit=10 my-store 7",
             "  stave hint dump my-store 7 | sort -k2 -n | tail   the largest records"
         })
 public final class HintDumpCommand extends DumpCommand {
 
+    @Mixin
+    private final SpaceOption space = new SpaceOption();
+
+    @Mixin
+    private final RangeOptions range = new RangeOptions();
+
+    private RangeOptions.@Nullable Bounds bounds;
+    private long printed;
+
     public HintDumpCommand(Terminal terminal) {
         super(terminal, true);
+    }
+
+    @Override
+    void parseOptions() {
+        bounds = range.bounds(this, space, bytes.form());
     }
 
     @Override
@@ -42,24 +61,33 @@ public final class HintDumpCommand extends DumpCommand {
             return () -> List.of(Anomaly.noHint(files, listed));
         }
         try (HintReader hint = files.openHint()) {
-            list(hint, out);
-            return List::of;
+            List<BadHintException> damage = list(hint, out);
+            return () -> damage.stream()
+                    .map(e -> Anomaly.hint(files, e, Anomaly.RECOVERY_SCANS_SEGMENT))
+                    .toList();
         } catch (BadHintException e) {
             return () -> List.of(Anomaly.hint(files, e, Anomaly.RECOVERY_SCANS_SEGMENT));
         }
     }
 
-    private void list(HintReader hint, Consumer<Line> out) throws BadHintException {
-        HintWalk walk = hint.walk(0);
-        HintCursor entry;
+    private List<BadHintException> list(HintReader hint, Consumer<Line> out) throws IOException, BadHintException {
         try {
-            entry = walk.next();
+            hint.readOnce(new FileWindow(), entry -> {});
         } catch (BadHintException e) {
-            // Sorting by offset needs every block, so list the blocks before the damage as they are stored.
-            hint.readOnce(new FileWindow(), intact -> out.accept(line(intact)));
-            throw e;
+            // Sorting by offset needs every block, so list the intact ones as they are stored.
+            List<BadHintException> damage = hint.salvage(entry -> print(entry, out));
+            return damage.isEmpty() ? List.of(e) : damage;
         }
-        for (; entry != null; entry = walk.next()) {
+        HintWalk walk = hint.walk(0);
+        for (HintCursor entry = walk.next(); entry != null && printed < range.limit(); entry = walk.next()) {
+            print(entry, out);
+        }
+        return List.of();
+    }
+
+    private void print(HintCursor entry, Consumer<Line> out) {
+        if (printed < range.limit() && (bounds == null || bounds.contains(entry.key()))) {
+            printed++;
             out.accept(line(entry));
         }
     }

@@ -2,7 +2,9 @@ package io.stave.cli.inspect;
 
 import io.stave.Stave;
 import io.stave.cli.common.BytesOptions;
+import io.stave.cli.common.KeySpaces;
 import io.stave.cli.common.ReportingCommand;
+import io.stave.cli.common.SpaceOption;
 import io.stave.cli.inspect.KeyFindings.Lookup;
 import io.stave.cli.inspect.KeyFindings.Match;
 import io.stave.cli.inspect.KeyFindings.Source;
@@ -62,6 +64,9 @@ public final class HintFindCommand extends ReportingCommand<KeyFindings> {
     @Mixin
     private final BytesOptions bytes = new BytesOptions();
 
+    @Mixin
+    private final SpaceOption space = new SpaceOption();
+
     @Option(
             names = "--all",
             description = "List every segment. By default, a store with more than 24 omits those whose filter"
@@ -78,7 +83,7 @@ public final class HintFindCommand extends ReportingCommand<KeyFindings> {
     @Override
     protected KeyFindings find(ProgressReporter progress) throws IOException {
         rejectStandaloneFile(null);
-        byte[] parsed = Objects.requireNonNull(key(key, bytes.form()));
+        byte[] parsed = space.stored(Objects.requireNonNull(key(key, bytes.form())));
         if (parsed.length == 0 || parsed.length > Stave.MAX_KEY_LENGTH) {
             throw usage("a key must have 1 to " + Stave.MAX_KEY_LENGTH + " bytes, got " + parsed.length);
         }
@@ -116,7 +121,7 @@ public final class HintFindCommand extends ReportingCommand<KeyFindings> {
     @Override
     protected void show(KeyFindings found, ReportPrinter printer) {
         Style style = printer.style();
-        printer.heading(Text.shorten(found.key(), MAX_KEY_WIDTH, style));
+        printer.heading(Text.shorten(KeySpaces.readable(found.key(), bytes.form()), MAX_KEY_WIDTH, style));
         printer.line(verdict(found, style));
         if (serverKey != null) {
             printer.line("This store belongs to a server, which prefixes each key with its namespace.");

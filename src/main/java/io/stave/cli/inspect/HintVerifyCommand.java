@@ -10,7 +10,8 @@ import picocli.CommandLine.Command;
         description = {
             "",
             "Checks the checksums, the Bloom filter and the index of each hint, and compares every entry with the"
-                    + " segment. A file outside a store has no segment to compare with, so only its structure and checksums"
+                    + " segment. Names the keys that damage affects."
+                    + " A file outside a store has no segment to compare with, so only its structure and checksums"
                     + " are checked. Exits with 3 if a hint is damaged; a missing hint is not damage.",
             ""
         },

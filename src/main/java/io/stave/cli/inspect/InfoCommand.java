@@ -3,6 +3,7 @@ package io.stave.cli.inspect;
 import io.stave.MergePlan;
 import io.stave.RecoveryReport;
 import io.stave.cli.common.BytesOptions;
+import io.stave.cli.common.KeySpaces;
 import io.stave.cli.common.ReportingCommand;
 import io.stave.cli.terminal.Bars;
 import io.stave.cli.terminal.ProgressReporter;
@@ -71,13 +72,14 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
     @Override
     protected void show(StoreFindings found, ReportPrinter printer) {
         summary(found, printer);
-        segments(found.segments(), printer);
+        segments(found, printer);
         StoreFindings.Entries entries = found.entries();
         if (entries != null) {
             RecordHistogram.show("key lengths", entries.keyLengths(), printer);
             RecordHistogram.show("value lengths", entries.valueLengths(), printer);
             spans("entries by segment age", entries.ages(), printer);
             spans("remaining time to live", entries.timesToLive(), printer);
+            keySpaces(entries.keySpaces(), printer);
             biggest(entries.biggest(), printer);
         }
         merge(found.merge(), printer);
@@ -121,12 +123,7 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
                         + Units.bytes(found.files().others()));
         StoreFindings.Compression compression = found.compression();
         if (compression != null) {
-            printer.line(
-                    "zstd",
-                    String.format(Locale.ROOT, "ratio %.2f: ", compression.ratio())
-                            + Units.bytes(compression.uncompressedBytes()) + " compressed to "
-                            + Units.bytes(compression.bytes()) + ", in " + compression.segments() + " of "
-                            + Units.counted(found.segments().size(), "segment"));
+            printer.line("zstd", compression.describe(found.segments().size()));
         }
         String name = "blobs";
         for (String line : BlobFindings.lines(found.blobs(), style)) {
@@ -146,7 +143,8 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
                         + found.lastVersion());
     }
 
-    private static void segments(List<StoreFindings.Segment> segments, ReportPrinter printer) {
+    private static void segments(StoreFindings found, ReportPrinter printer) {
+        List<StoreFindings.Segment> segments = found.segments();
         if (segments.isEmpty()) {
             return;
         }
@@ -171,8 +169,8 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
                     Bars.parts(segment.live(), dead, scale, BAR_WIDTH, style),
                     Units.bytes(segment.bytes()),
                     Units.percent(segment.live(), segment.live() + dead),
-                    segment.damaged() ? style.bad("damaged") : segment.state(),
-                    hint(segment.hint(), style));
+                    found.isDamaged(segment) ? style.bad("damaged") : segment.state(),
+                    hint(found.isHintValid(segment), style));
         }
         printer.table(table);
         if (rows.size() < segments.size()) {
@@ -203,7 +201,22 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
         }
     }
 
-    private static void biggest(List<StoreFindings.LargeEntry> biggest, ReportPrinter printer) {
+    private static void keySpaces(@Nullable List<StoreFindings.Span> spaces, ReportPrinter printer) {
+        if (spaces == null) {
+            return;
+        }
+        printer.heading("largest key spaces");
+        TextTable table = new TextTable("key space", ">keys", ">bytes");
+        for (StoreFindings.Span space : spaces) {
+            table.row(
+                    Text.shorten(space.name(), MAX_KEY_WIDTH, printer.style()),
+                    Units.count(space.count()),
+                    Units.bytes(space.bytes()));
+        }
+        printer.table(table);
+    }
+
+    private void biggest(List<StoreFindings.LargeEntry> biggest, ReportPrinter printer) {
         if (biggest.isEmpty()) {
             return;
         }
@@ -211,7 +224,7 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
         TextTable table = new TextTable("key", ">key size", ">value size", "segment file");
         for (StoreFindings.LargeEntry big : biggest) {
             table.row(
-                    Text.shorten(big.key(), MAX_KEY_WIDTH, printer.style()),
+                    Text.shorten(KeySpaces.readable(big.key(), bytes.form()), MAX_KEY_WIDTH, printer.style()),
                     Units.bytes(big.keyLength()),
                     Units.bytes(big.valueLength()),
                     big.segment());

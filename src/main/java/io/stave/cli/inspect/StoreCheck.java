@@ -59,7 +59,8 @@ final class StoreCheck {
         String state = segment.isSealed() ? "sealed" : "active";
         if (file == null) {
             anomalies.add(Anomaly.missing(segment));
-            checked.add(new VerifyResult.SegmentResult(segment.id(), files.segment(), state, 0, null, false, null));
+            checked.add(
+                    new VerifyResult.SegmentResult(segment.id(), files.segment(), state, 0, null, false, null, null));
             return;
         }
         int before = anomalies.size();
@@ -83,9 +84,20 @@ final class StoreCheck {
                 length(segment, found),
                 found == null ? hint.entryCount() : recordCount(found),
                 found == null ? null : sound,
-                hintState));
+                hintState,
+                segments || anomalies.size() == before ? null : affectedKeys(files, hint, file)));
         done += file.length();
         progress.at(done, total());
+    }
+
+    private @Nullable AffectedKeys affectedKeys(SegmentFiles files, HintFindings hint, ReadableFile file)
+            throws IOException {
+        if (hint.isMissing()) {
+            return null;
+        }
+        return hint.trusted()
+                ? AffectedKeys.ofDamagedSegment(files, file)
+                : AffectedKeys.ofDamagedHint(files, file, view.manifest());
     }
 
     /** An active segment's file is preallocated, so its length is that of the records known to have been written. */

@@ -4,8 +4,11 @@ import io.stave.MergePlan;
 import io.stave.RecoveryReport;
 import io.stave.Stats;
 import io.stave.cli.common.Json.OmitIfNull;
+import io.stave.cli.terminal.Units;
+import io.stave.engine.format.hint.HintFile;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +52,21 @@ public record StoreFindings(
         List<Anomaly> anomalies)
         implements HasAnomalies {
 
+    /** Whether a merge or this inspection has found damage in a segment. */
+    public boolean isDamaged(Segment segment) {
+        return segment.damaged() || hasProblem(segment.file());
+    }
+
+    /** Whether a segment's hint has passed every check so far; null if it has none. */
+    public @Nullable Boolean isHintValid(Segment segment) {
+        return segment.hint() == null ? null : segment.hint() && !hasProblem(HintFile.name(segment.id()));
+    }
+
+    private boolean hasProblem(String file) {
+        return anomalies.stream()
+                .anyMatch(anomaly -> anomaly.isCorruption() && anomaly.file().equals(file));
+    }
+
     /** A process that has the store open for writing. */
     public record Writer(long pid, String host, String since) {}
 
@@ -65,7 +83,15 @@ public record StoreFindings(
      * @param uncompressedBytes their length without compression
      * @param ratio {@code bytes} divided by {@code uncompressedBytes}
      */
-    public record Compression(int segments, long bytes, long uncompressedBytes, double ratio) {}
+    public record Compression(int segments, long bytes, long uncompressedBytes, double ratio) {
+
+        /** Summarizes the compression of a store with this many segments. */
+        public String describe(int allSegments) {
+            return String.format(Locale.ROOT, "ratio %.2f: ", ratio) + Units.bytes(uncompressedBytes)
+                    + " compressed to " + Units.bytes(bytes) + ", in " + segments + " of "
+                    + Units.counted(allSegments, "segment");
+        }
+    }
 
     /**
      * Statistics of one segment.
@@ -96,6 +122,7 @@ public record StoreFindings(
      * @param ages entries by the age of their segment file
      * @param timesToLive expiring entries by remaining time to live
      * @param biggest the largest entries
+     * @param keySpaces the largest key spaces, blobs included; null if there are none
      */
     public record Entries(
             long count,
@@ -104,9 +131,10 @@ public record StoreFindings(
             List<RecordHistogram.Bucket> valueLengths,
             List<Span> ages,
             List<Span> timesToLive,
-            List<LargeEntry> biggest) {}
+            List<LargeEntry> biggest,
+            @OmitIfNull @Nullable List<Span> keySpaces) {}
 
-    /** A named time range, with the number of entries in it and the size of their records. */
+    /** A time range or key space, with the number of entries in it and the size of their records. */
     public record Span(String name, long count, long bytes) {}
 
     /** One of the largest entries. */

@@ -141,6 +141,7 @@ public final class StoreInspector {
         private final RecordHistogram timesToLive = ofTimes();
         private final PriorityQueue<Candidate> longest =
                 new PriorityQueue<>(Comparator.comparingLong(Candidate::length));
+        private final KeySpaceTotals keySpaces = new KeySpaceTotals();
         private long live;
         private long expired;
         private long done;
@@ -184,6 +185,7 @@ public final class StoreInspector {
                 timesToLive.add(Math.max(0, expiry.toEpochMilli() - now.toEpochMilli()), length);
             }
             long bytes = record.inBlob() ? length + record.valueLength() : length;
+            keySpaces.add(record.key(), bytes);
             if (biggest > 0
                     && (longest.size() < biggest || bytes > longest.element().length())) {
                 keep(record, bytes);
@@ -221,7 +223,8 @@ public final class StoreInspector {
                                     .reversed()
                                     .thenComparing(big -> big.entry().key()))
                             .map(Candidate::entry)
-                            .toList());
+                            .toList(),
+                    keySpaces.largest());
         }
     }
 

@@ -40,6 +40,7 @@ public record VerifyResult(
      * @param records the number of records, or of hint entries; null if they cannot all be read
      * @param verified whether all records are valid; null if not checked
      * @param hint the result for the hint; null if not checked
+     * @param affected the keys that damage affects; only from {@code hint verify}
      */
     public record SegmentResult(
             long id,
@@ -48,14 +49,16 @@ public record VerifyResult(
             long length,
             @Nullable Long records,
             @Nullable Boolean verified,
-            @Nullable HintState hint) {
+            @Nullable HintState hint,
+            @OmitIfNull @Nullable AffectedKeys affected) {
 
         private boolean isStandalone() {
             return state.equals(HintFindings.SegmentRef.UNKNOWN);
         }
 
         private SegmentResult in(Path directory) {
-            return new SegmentResult(id, directory.resolve(file).toString(), state, length, records, verified, hint);
+            return new SegmentResult(
+                    id, directory.resolve(file).toString(), state, length, records, verified, hint, affected);
         }
     }
 
@@ -158,6 +161,11 @@ public record VerifyResult(
             printer.line(style.good(style.tick() + " no damage found"));
         }
         showAnomalies(printer);
+        for (SegmentResult segment : segments) {
+            if (segment.affected != null) {
+                segment.affected.show(segment.file, printer);
+            }
+        }
     }
 
     /** If there are too many segments to list, prefers those with problems. */

@@ -2,10 +2,14 @@ package io.stave.cli.report;
 
 import io.stave.MergePlan;
 import io.stave.RecoveryReport;
+import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.Json;
+import io.stave.cli.common.KeySpaces;
 import io.stave.cli.inspect.Anomaly;
 import io.stave.cli.inspect.RecordHistogram;
 import io.stave.cli.inspect.StoreFindings;
+import io.stave.cli.terminal.Style;
+import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -22,16 +26,19 @@ import org.jspecify.annotations.Nullable;
 final class HtmlReport {
 
     private static final int MAX_SEGMENTS = 300;
+    private static final int MAX_NAME_WIDTH = 40;
 
     private final StoreFindings found;
+    private final ByteEncoding form;
     private final Html page = new Html();
 
-    private HtmlReport(StoreFindings found) {
+    private HtmlReport(StoreFindings found, ByteEncoding form) {
+        this.form = form;
         this.found = found;
     }
 
-    static String of(StoreFindings found) throws IOException {
-        return new HtmlReport(found).page();
+    static String of(StoreFindings found, ByteEncoding form) throws IOException {
+        return new HtmlReport(found, form).page();
     }
 
     private String page() throws IOException {
@@ -88,10 +95,15 @@ final class HtmlReport {
         StoreFindings.Entries entries = found.entries();
         page.raw("<section class=\"tiles\">");
         tile(Units.count(entries == null ? found.keys() : entries.count()), "keys");
-        tile(Units.bytes(found.files().total()), "on disk");
-        tile(Units.bytes(found.space().live()), "live");
+        long disk = found.files().total();
+        long live = found.space().live()
+                + (found.blobs() == null
+                        ? 0
+                        : Objects.requireNonNullElse(found.blobs().liveBytes(), 0L));
+        tile(Units.bytes(disk), "on disk, all files");
+        tile(Units.bytes(live), found.compression() == null ? "live" : "live, compressed");
+        tile(live == 0 ? "–" : String.format(Locale.ROOT, "%.2f×", (double) disk / live), "space amplification");
         tile(Units.bytes(found.merge().reclaimableBytes()), "reclaimable by a merge");
-        tile(String.format(Locale.ROOT, "%.2f×", found.space().amplification()), "space amplification");
         tile(Units.bytes(found.keydir().bytes()), "keydir memory");
         page.raw("</section>\n");
     }
@@ -135,8 +147,15 @@ final class HtmlReport {
                 .element(
                         "p class=\"quiet\"",
                         "Files: segments " + Units.bytes(files.segments()) + ", hints " + Units.bytes(files.hints())
-                                + blobs + ", other " + Units.bytes(files.others()) + ".")
-                .raw("</section>\n");
+                                + blobs + ", other " + Units.bytes(files.others()) + ".");
+        StoreFindings.Compression compression = found.compression();
+        if (compression != null) {
+            page.element(
+                    "p",
+                    "Compression with zstd, "
+                            + compression.describe(found.segments().size()) + ".");
+        }
+        page.raw("</section>\n");
     }
 
     /** Returns the sections of a space usage bar. */
@@ -196,7 +215,7 @@ final class HtmlReport {
                 segments.stream().mapToLong(StoreFindings.Segment::bytes).max().orElse(1);
         page.raw("<table><thead><tr><th class=\"n\">segment</th><th>live, garbage, expired</th>")
                 .raw("<th class=\"n\">bytes</th><th class=\"n\">live</th><th class=\"wideonly\">state</th>")
-                .raw("<th class=\"wideonly\">hint</th></tr></thead><tbody>");
+                .raw("<th class=\"wideonly\">hint file</th></tr></thead><tbody>");
         for (StoreFindings.Segment segment : rows) {
             long garbage = segment.dead() - segment.expired();
             long all = segment.live() + segment.dead() + segment.tombstones();
@@ -206,9 +225,9 @@ final class HtmlReport {
                     .cell("n", Units.bytes(segment.bytes()))
                     .cell("n", Units.percent(segment.live(), all))
                     .raw("<td class=\"wideonly\">")
-                    .raw(segment.damaged() ? "<span class=\"bad\">damaged</span>" : Html.escape(segment.state()))
+                    .raw(found.isDamaged(segment) ? "<span class=\"bad\">damaged</span>" : Html.escape(segment.state()))
                     .raw("</td><td class=\"wideonly\">")
-                    .raw(hint(segment.hint()))
+                    .raw(hint(found.isHintValid(segment)))
                     .raw("</td></tr>");
         }
         page.raw("</tbody></table></section>\n");
@@ -218,13 +237,14 @@ final class HtmlReport {
         if (trusted == null) {
             return "<span class=\"quiet\">none yet</span>";
         }
-        return trusted ? "<span class=\"good\">trusted</span>" : "<span class=\"bad\">not trusted</span>";
+        return trusted ? "<span class=\"quiet\">intact</span>" : "<span class=\"bad\">damaged</span>";
     }
 
     private void entries(StoreFindings.@Nullable Entries entries) {
         if (entries == null || entries.count() == 0) {
             return;
         }
+        keySpaces(entries.keySpaces());
         page.raw("<div class=\"pair\">");
         spans("Key lengths", lengths(entries.keyLengths()));
         spans("Value lengths", lengths(entries.valueLengths()));
@@ -235,15 +255,32 @@ final class HtmlReport {
             return;
         }
         page.raw(
-                        "<section class=\"card\"><h2>Largest entries</h2><table><thead><tr><th>key</th><th class=\"n\">key</th>")
-                .raw("<th class=\"n\">value</th><th class=\"wideonly\">segment</th></tr></thead><tbody>");
+                        "<section class=\"card\"><h2>Largest entries</h2><table><thead><tr><th>key</th><th class=\"n\">key size</th>")
+                .raw("<th class=\"n\">value size</th><th class=\"wideonly\">segment</th></tr></thead><tbody>");
         for (StoreFindings.LargeEntry big : entries.biggest()) {
             page.raw("<tr>")
-                    .cell("mono", big.key())
+                    .cell("mono", KeySpaces.readable(big.key(), form))
                     .cell("n", Units.bytes(big.keyLength()))
                     .cell("n", Units.bytes(big.valueLength()))
                     .cell("mono wideonly", big.segment())
                     .raw("</tr>");
+        }
+        page.raw("</tbody></table></section>\n");
+    }
+
+    private void keySpaces(@Nullable List<StoreFindings.Span> spaces) {
+        if (spaces == null) {
+            return;
+        }
+        page.raw("<section class=\"card\"><h2>Largest key spaces</h2><table><thead><tr><th>key space</th><th></th>")
+                .raw("<th class=\"n\">keys</th><th class=\"n\">bytes</th></tr></thead><tbody>");
+        for (StoreFindings.Span space : spaces) {
+            String bytes = Units.bytes(space.bytes());
+            page.row(
+                    Text.shorten(space.name(), MAX_NAME_WIDTH, Style.PLAIN),
+                    Html.part("live", space.bytes(), spaces.get(0).bytes(), bytes),
+                    Units.count(space.count()),
+                    bytes);
         }
         page.raw("</tbody></table></section>\n");
     }

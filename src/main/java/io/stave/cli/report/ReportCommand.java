@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
         header = "Write a report about a store as an HTML page.",
         description = {
             "",
-            "Shows what 'stave info' shows, with charts, in a single self-contained file. The page also embeds the output of 'stave info --json'. Takes no lock. Reads every record. Exits with"
+            "Charts the space usage, segments, key spaces and entries, in a single self-contained file. The page also embeds the output of 'stave info --json'. Takes no lock. Reads every record. Exits with"
                     + " 3 if it finds damage.",
             ""
         },
@@ -48,7 +48,7 @@ public final class ReportCommand extends StoreCommand {
         Path target = Objects.requireNonNull(file, "set by picocli");
         progress.begin("opening " + store());
         StoreFindings found = new StoreInspector(store(), bytes.form(), biggest, false, progress).find();
-        byte[] page = HtmlReport.of(found).getBytes(StandardCharsets.UTF_8);
+        byte[] page = HtmlReport.of(found, bytes.form()).getBytes(StandardCharsets.UTF_8);
         Files.write(target, page);
         progress.close();
         terminal.out().println("wrote " + target + ", " + Units.bytes(page.length));

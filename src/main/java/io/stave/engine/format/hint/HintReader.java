@@ -13,6 +13,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -378,6 +380,50 @@ public final class HintReader implements AutoCloseable {
             at += HintFormat.BLOCK_HEADER_LENGTH + payload + HintFormat.CHECKSUM_LENGTH;
         }
         checkCount(seen);
+    }
+
+    /**
+     * Visits the entries of every intact block in file order, for diagnosis. After damage it tries each offset: a
+     * block's checksum depends on its position, so only a real block verifies.
+     *
+     * @return the first failure of each damaged range
+     */
+    public List<BadHintException> salvage(HintVisitor visitor) throws IOException {
+        List<BadHintException> damage = new ArrayList<>();
+        HintCursor cursor = new HintCursor();
+        FileWindow window = new FileWindow();
+        window.open(file, blocksEnd);
+        try {
+            boolean searching = false;
+            for (long at = FileHeader.LENGTH; at < blocksEnd; ) {
+                try {
+                    int payload = verifiedPayload(window, at);
+                    walkBlock(window.buffer(), window.position(at), payload, at, cursor, visitor);
+                    at += HintFormat.BLOCK_HEADER_LENGTH + payload + HintFormat.CHECKSUM_LENGTH;
+                    searching = false;
+                } catch (BadHintException e) {
+                    if (!searching) {
+                        damage.add(e);
+                    }
+                    searching = true;
+                    at = nextPlausibleBlock(window, at + 1);
+                }
+            }
+            return damage;
+        } finally {
+            window.close();
+        }
+    }
+
+    private long nextPlausibleBlock(FileWindow window, long from) throws IOException {
+        for (long at = from; window.load(at, HintFormat.BLOCK_HEADER_LENGTH); at++) {
+            int payload = HintFormat.payloadLength(window.buffer(), window.position(at));
+            int count = HintFormat.blockEntries(window.buffer(), window.position(at));
+            if (payload <= HintFormat.MAX_PAYLOAD && count > 0 && count <= payload / HintFormat.ENTRY_HEADER_LENGTH) {
+                return at;
+            }
+        }
+        return blocksEnd;
     }
 
     long segmentLength() {
