@@ -190,7 +190,8 @@ public final class TypedStave<K, V> {
     }
 
     /**
-     * Returns the composite keys that begin with one component, such as all orders of a customer.
+     * Returns the composite keys that begin with one component, such as all orders of a customer. The component needs a
+     * fixed length or a terminator: {@code "ann"} also matches the keys of {@code "anna"}.
      *
      * @param prefix the leading component of the keys
      * @param codec encodes that component exactly as the key codec does
