@@ -307,12 +307,12 @@ public final class DiskSpace {
     public boolean roomToExpand(long inputBytes, long outputBytes) throws IOException {
         DiskShares shares = shares();
         long spare = file.all() - shares.floorForPuts();
-        if (outputBytes <= inputBytes) {
-            return spare + rootReservedBytes() + shares.merge() >= round.pendingBytes();
-        }
+        long growth = outputBytes - inputBytes;
         long hints = round.bytesToFree() - inputBytes; // those of the outputs are about as long
-        long longerSegments = 2 * (outputBytes - inputBytes) / SegmentSizing.SHARES; // the shares grow with the store
-        return spare >= hints + longerSegments;
+        // The merge share counts the inputs' hints as space to be freed, and grows with the store.
+        long uncounted = Math.min(growth, hints) + 2 * growth / SegmentSizing.SHARES;
+        return spare + rootReservedBytes() + shares.merge() >= round.pendingBytes() + hints
+                && (growth <= 0 || spare + shares.margin() / 2 >= uncounted);
     }
 
     /**

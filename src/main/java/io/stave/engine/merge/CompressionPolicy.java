@@ -219,7 +219,8 @@ public final class CompressionPolicy {
         return unchanged;
     }
 
+    /** A dictionary may no longer pay off once most of its segment is garbage. */
     boolean isStandalone(Segment segment) {
-        return standalone.contains(segment);
+        return standalone.contains(segment) && segment.deadBytes() <= segment.liveBytes();
     }
 }

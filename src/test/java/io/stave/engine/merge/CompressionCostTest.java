@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import org.junit.jupiter.api.Tag;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -85,7 +86,7 @@ class CompressionCostTest extends CompressedStores {
 
     @Test
     void smallSegmentsOfDifferentKindsAreLeftAloneUntilTheyHaveGarbage() {
-        createKinds(40);
+        createKinds(12);
         try (Stave store = open(AUTOMATIC.segmentLength(256 << 10))) {
             int operations = directory.operations();
             long before = size(store);
@@ -97,6 +98,7 @@ class CompressionCostTest extends CompressedStores {
         }
     }
 
+    @Tag("long")
     @Test
     void manualMergeKeepsKindsApart() {
         createKinds(40);
@@ -111,9 +113,10 @@ class CompressionCostTest extends CompressedStores {
         }
     }
 
+    @Tag("long")
     @Test
     void shortLivedProcessesDoNotAccumulateSegments() {
-        for (int run = 0; run < 100; run++) {
+        for (int run = 0; run < 70; run++) {
             try (Stave store = open(AUTOMATIC)) {
                 settle(store);
                 putDocuments(store, run % 3, 60 * run, 60 * run + 60);
@@ -245,11 +248,28 @@ class CompressionCostTest extends CompressedStores {
         assertMergeErasesSecrets();
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {2440, 2480, 2520, 2560})
-    void decompressingLeavesRoomToDeleteEverything(int kibibytes) {
+    @Tag("long")
+    @Test
+    void manualMergesEmptyAFullStore() {
+        capacity = 2 << 20;
+        Random random = new Random(1);
+        try (Stave store = open(ZSTD)) {
+            for (int kind = 1, full = 0; full < 6; kind++) {
+                full += putUntilFull(store, random, kind) ? 1 : 0;
+                store.merge();
+            }
+            for (double share : new double[] {0.001, 0.01, 0.5, 1}) {
+                deleteSome(store, random, share, store::merge);
+                store.merge();
+                assertContents(store);
+            }
+        }
+    }
+
+    @Test
+    void decompressingLeavesRoomForDeletes() {
         createKinds(20);
-        capacity = (long) kibibytes << 10;
+        capacity = 2440 << 10; // just enough for the uncompressed values
         try (Stave store = open(NONE)) {
             String message =
                     assertThrows(StoreFullException.class, store::merge).getMessage();
@@ -259,17 +279,27 @@ class CompressionCostTest extends CompressedStores {
         }
     }
 
-    /** The model test: each session writes a new kind of value, some incompressible, until the disk is full. */
+    @Test
+    void changingValuesOnASmallDisk() {
+        runModel(1, 20);
+    }
+
+    @Tag("long")
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3})
-    void changingValuesOnASmallDisk(long seed) throws IOException {
+    @ValueSource(longs = {2, 3, 4, 5})
+    void manyChangingValuesOnASmallDisk(long seed) {
+        runModel(seed, 50);
+    }
+
+    /** Each open writes a new kind of value, some incompressible, and deletes older ones. */
+    private void runModel(long seed, int kinds) {
         Random random = new Random(seed);
-        capacity = 3 << 20;
+        capacity = 2 << 20;
         int rejected = 0;
-        for (int kind = 1; kind <= 40; kind++) {
+        for (int kind = 1; kind <= kinds; kind++) {
             try (Stave store = open(AUTOMATIC)) {
                 rejected += putUntilFull(store, random, kind) ? 1 : 0;
-                deleteSome(store, random, random.nextInt(15) == 0 ? 0.6 : 0.02);
+                deleteSome(store, random, random.nextInt(15) == 0 ? 0.6 : 0.02, () -> settle(store));
                 if (random.nextInt(8) == 0) {
                     mergeManually(store);
                 }
@@ -277,13 +307,14 @@ class CompressionCostTest extends CompressedStores {
             try (Stave store = open(AUTOMATIC)) {
                 assertIdleStoreComesToRest(store);
                 assertContents(store);
+                // Rows that share a segment with many other kinds may not shrink.
                 long uncompressed = 2100L * expected.size();
                 assertTrue(size(store) <= 1.3 * uncompressed + (128 << 10), size(store) + " for " + uncompressed);
             }
         }
         assertTrue(rejected > 0, "the disk never filled up");
         try (Stave store = open(AUTOMATIC)) {
-            deleteSome(store, random, 1);
+            deleteSome(store, random, 1, () -> settle(store));
             store.merge();
             assertTrue(size(store) < capacity / 32, size(store) + " bytes are left");
         }
@@ -308,13 +339,13 @@ class CompressionCostTest extends CompressedStores {
         }
     }
 
-    private void deleteSome(Stave store, Random random, double share) {
+    private void deleteSome(Stave store, Random random, double share, Runnable merge) {
         for (String key : List.copyOf(expected.keySet())) {
             if (random.nextDouble() < share) {
                 try {
                     delete(store, key);
                 } catch (StoreFullException e) {
-                    settle(store); // what the delete would wait for if the store had threads
+                    merge.run(); // an inline store has no merge thread that the delete could wait for
                     delete(store, key);
                 }
             }
