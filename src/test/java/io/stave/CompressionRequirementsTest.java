@@ -145,6 +145,17 @@ class CompressionRequirementsTest {
         assertEquals("opened", openOnFullDisk("ZSTD", () -> attempts.incrementAndGet() == 1));
     }
 
+    @Test
+    void reserveMakesRoomForTheNativeLibrary() throws Exception {
+        for (String how : List.of("ZSTD", "default")) {
+            File reserve =
+                    Files.write(directory.resolve("RESERVE"), new byte[4 << 20]).toFile();
+            assertEquals("opened", openOnFullDisk(how, () -> reserve.length() > 3 << 20));
+        }
+        String message = openOnFullDisk("ZSTD", () -> true);
+        assertTrue(message.contains("No space left") && message.contains("ZstdTempFolder"), message);
+    }
+
     /** Renames a method that zstd-jni 1.5.2-1 lacks. */
     @Test
     void oldVersionIsRefusedByTheOpen() throws Exception {
