@@ -812,6 +812,9 @@ public interface Stave extends StaveReader {
      * collects all garbage. A tombstone that becomes obsolete only after its own segment has been processed remains
      * until the next merge.
      *
+     * <p>A compression dictionary holds pieces of values. Segments whose dictionary may hold deleted data are rewritten
+     * with another, even if they have no garbage or grow a little.
+     *
      * <p>If the disk has room, all live records are copied before any input is deleted, so the store temporarily holds
      * them twice. The inputs are deleted in the background, possibly after this call returns.
      *
