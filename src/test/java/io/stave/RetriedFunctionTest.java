@@ -72,6 +72,21 @@ class RetriedFunctionTest {
                 Named.of("applyAsync", store -> store.applyAsync(new Batch().put(KEY, VALUE))));
     }
 
+    @Test
+    void directWriteToAnotherKeyInEachAttemptIsRefused() {
+        String message = assertThrows(
+                        IllegalStateException.class,
+                        () -> store.transaction(tx -> {
+                            byte[] id = {(byte) ++attempts};
+                            tx.get(id);
+                            store.put(id, VALUE);
+                            tx.put(RESULT, VALUE);
+                            return null;
+                        }))
+                .getMessage();
+        assertTrue(message.contains("8 such writes were applied"), message);
+    }
+
     @ParameterizedTest
     @MethodSource("directWrites")
     void repeatedDirectWriteInATransactionIsRefused(Consumer<Stave> write) throws IOException {

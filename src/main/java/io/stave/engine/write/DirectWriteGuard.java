@@ -26,6 +26,9 @@ public final class DirectWriteGuard {
         }
     }
 
+    /** Ends the retries of a function that picks another key each time, such as a new id. */
+    private static final int MAX_INVALIDATED_ATTEMPTS = 8;
+
     /** The guard of the innermost function that the thread is running. */
     private static final ThreadLocal<@Nullable DirectWriteGuard> CURRENT = new ThreadLocal<>();
 
@@ -36,6 +39,8 @@ public final class DirectWriteGuard {
     // The number of invalidating writes per key.
     private final Map<ByteBuffer, Integer> earlierAttempts = new HashMap<>();
     private final Map<ByteBuffer, Integer> thisAttempt = new HashMap<>();
+
+    private int invalidatedAttempts;
 
     private Function<ByteBuffer, @Nullable Long> versionRead = key -> null;
 
@@ -62,6 +67,7 @@ public final class DirectWriteGuard {
             return function.get();
         } finally {
             CURRENT.set(outer);
+            invalidatedAttempts += thisAttempt.isEmpty() ? 0 : 1;
             earlierAttempts.putAll(thisAttempt);
             thisAttempt.clear();
         }
@@ -87,7 +93,8 @@ public final class DirectWriteGuard {
     }
 
     private void refuseIfRepeated(ByteBuffer key, boolean put) {
-        if (earlierAttempts.containsKey(key) && invalidates(key, put)) {
+        if ((earlierAttempts.containsKey(key) || invalidatedAttempts >= MAX_INVALIDATED_ATTEMPTS)
+                && invalidates(key, put)) {
             int applied = sum(earlierAttempts) + sum(thisAttempt);
             throw new RefusedException("Write refused: the function writes a key that it has read directly to the"
                     + " store, so every retry would conflict and repeat the write. "
