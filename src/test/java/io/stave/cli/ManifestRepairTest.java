@@ -3,6 +3,7 @@ package io.stave.cli;
 import static io.stave.cli.SampleStore.assertContains;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -100,6 +101,10 @@ class ManifestRepairTest {
         for (Path file : new SampleStore(backup).files("")) {
             sample.copyIn(file);
         }
+        for (String message : List.of(sample.refusal(), sample.run(3, "verify"), sample.run(3, "repair"))) {
+            assertContains("delete the file CHECKPOINT", message);
+        }
+        Files.delete(sample.path.resolve("CHECKPOINT"));
         assertContains("obsolete", assertRefusedUntilRepaired());
     }
 
@@ -219,6 +224,49 @@ class ManifestRepairTest {
         SampleStore updated = new SampleStore(backup);
         updated.expected.putAll(sample.expected);
         updated.assertIntact();
+    }
+
+    @Test
+    void manifestNewerThanSegmentsIsRebuilt() throws IOException {
+        try (Stave store = sample.open()) {
+            store.checkpointCopy(backup);
+            store.merge();
+        }
+        SampleStore older = new SampleStore(backup);
+        older.expected.putAll(sample.expected);
+        older.copyIn(manifest);
+        sample = older;
+        assertRefusedUntilRepaired();
+    }
+
+    @Test
+    void olderCopyOfAllFilesDoesNotResurrectKeysUnnoticed() throws IOException {
+        sample.run(0, "merge");
+        Map<Path, String> older = sample.image();
+        try (Stave store = sample.open()) {
+            sample.delete(store, "old7");
+            store.merge();
+        }
+        for (Map.Entry<Path, String> file : older.entrySet()) {
+            Files.write(sample.path.resolve(file.getKey()), SampleStore.bytes(file.getValue()));
+        }
+        String report = assertRefusedUntilRepaired();
+        assertContains("deleted keys may be back", report);
+        assertContains("old7 ", report);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void rebuildReportsGapInTheLog(boolean lastOfItsOpen) throws IOException {
+        int index = lastOfItsOpen ? sample.files(".seg").size() - 1 : 0;
+        sample.fill("new");
+        Files.delete(manifest);
+        assertFalse(sample.run(3, "repair", "--dry-run").contains("are missing"));
+        Files.delete(sample.files(".seg").get(index));
+        Files.delete(sample.files(".hint").get(index));
+        assertContains(
+                "are missing: the one before " + sample.files(".seg").get(index).getFileName(),
+                sample.run(0, "repair"));
     }
 
     /** A merge has deleted the input with the tombstone, but not the one with the put. */

@@ -55,8 +55,7 @@ public record RebuiltManifest(
             return;
         }
         printer.heading("undecided keys");
-        printer.line(
-                "The files cannot tell whether these keys were deleted before an interrupted merge, so they are left absent.");
+        printer.line("The files cannot tell whether these keys were deleted before a merge, so they are left absent.");
         printer.line("'stave segment dump' reads their values from the files in quarantine.");
         for (Undecided put : undecided.subList(0, Math.min(RepairCommand.MAX_KEYS_SHOWN, undecided.size()))) {
             printer.line("key", put.key + printer.style().dim("  " + put.file + " at offset " + put.offset));

@@ -13,6 +13,7 @@ import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.recovery.OrphanFiles;
 import io.stave.engine.repair.DictionaryCopies;
 import java.io.File;
 import java.nio.file.Path;
@@ -220,6 +221,9 @@ public record Anomaly(
         String advice = mismatch.file().equals(ManifestFile.NAME)
                 ? "run 'stave repair STORE', which rebuilds the MANIFEST from the segments"
                 : "move the file out of the directory; if it is the MANIFEST that came from elsewhere, delete that and run 'stave repair STORE'";
+        if (String.valueOf(mismatch.getMessage()).endsWith(OrphanFiles.CHECKPOINT_ADVICE)) {
+            advice = OrphanFiles.CHECKPOINT_ADVICE;
+        }
         return lost(mismatch, "opening the store for writing fails and changes nothing", advice);
     }
 

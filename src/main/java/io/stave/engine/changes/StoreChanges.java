@@ -146,7 +146,7 @@ public final class StoreChanges implements Changes {
     private static ChangesLostException otherHistory(long version) {
         return new ChangesLostException(
                 version,
-                "that version is from another history of this store. Its directory was rolled back to an older copy, a"
+                "that version is from another history of this store. It was repaired or rolled back to an older copy, a"
                         + " crash lost writes that were not synced, or it has been reopened for writing over "
                         + History.MAX_EPOCHS + " times or by an older release");
     }
@@ -156,7 +156,8 @@ public final class StoreChanges implements Changes {
         long from = completeFrom();
         if (version < from) {
             throw new ChangesLostException(
-                    version, "the feed is complete from version " + from + " on; merges have dropped older deletes");
+                    version,
+                    "the feed is complete from version " + from + " on; merges or a repair have dropped older deletes");
         }
     }
 }

@@ -43,6 +43,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OrphanFiles {
 
+    /** Releases up to 0.4 did not mark the update of a checkpoint, so the files look the same in both cases. */
+    public static final String CHECKPOINT_ADVICE =
+            "If a checkpoint was copied over this store, delete the file CHECKPOINT and run 'stave repair'."
+                    + " If this is a checkpoint whose update was interrupted, it is intact: use 'stave restore', or update it again.";
+
     private static final int MAX_NAMES_SHOWN = 10;
 
     private final StoreDirectory directory;
@@ -110,10 +115,7 @@ public final class OrphanFiles {
                 0,
                 "a manifest that covers " + String.join(", ", newer.subList(0, shown)) + more,
                 "an older one, such as that of a backup",
-                ManifestFile.ADVICE
-                        + (checkpoint
-                                ? " If this is a checkpoint whose update was interrupted, use 'stave restore' instead."
-                                : ""));
+                checkpoint ? CHECKPOINT_ADVICE : ManifestFile.ADVICE);
     }
 
     /** {@code updating}: whether this is a checkpoint that was receiving newer files from its source. */

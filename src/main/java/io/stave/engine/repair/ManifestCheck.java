@@ -4,6 +4,7 @@ import io.stave.CorruptionException;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.RecordSearch;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.format.segment.SegmentScanner;
@@ -13,6 +14,9 @@ import io.stave.engine.recovery.OrphanFiles;
 import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** Decides whether an intact MANIFEST describes the files next to it, or a repair must rebuild it. Read-only. */
@@ -34,7 +38,8 @@ final class ManifestCheck {
         try {
             OrphanFiles.check(directory, manifest);
         } catch (CorruptionException e) {
-            if (!e.file().equals(ManifestFile.NAME)) {
+            // The newer files in an interrupted checkpoint are incomplete, and only the user knows if this is one.
+            if (!e.file().equals(ManifestFile.NAME) || directory.exists(StoreFiles.CHECKPOINT)) {
                 throw e;
             }
             return "expected " + e.expected() + ", found " + e.actual();
@@ -46,16 +51,31 @@ final class ManifestCheck {
                     return "it is older than the versions in " + name;
                 }
             } catch (NoSuchFileException e) {
-                for (FoundSegment later : files.segments().tailMap(listed.id()).values()) {
-                    if (!later.isLog()
-                            && manifest.segment(later.id()).isEmpty()
-                            && !directory.exists(StoreFiles.CHECKPOINT_UPDATE)) {
-                        return "it lists " + name + ", which a merge may have replaced with " + later.name();
-                    }
+                List<String> unlisted = unlistedWithData(directory, manifest);
+                if (!unlisted.isEmpty() && !directory.exists(StoreFiles.CHECKPOINT_UPDATE)) {
+                    return "it lists " + name + ", which is missing, but not " + unlisted.get(0);
                 }
             }
         }
         return null;
+    }
+
+    /** Returns the unlisted segments that are not empty. They may have copies of records that listed ones have lost. */
+    static List<String> unlistedWithData(StoreDirectory directory, Manifest manifest) throws IOException {
+        List<String> unlisted = new ArrayList<>();
+        for (String name : directory.list()) {
+            OptionalLong id = SegmentNames.parse(name);
+            if (id.isPresent() && manifest.segment(id.getAsLong()).isEmpty()) {
+                try (ReadableFile file = directory.open(name)) {
+                    if (RecordSearch.dataEnd(file, SegmentHeader.LENGTH) > SegmentHeader.LENGTH) {
+                        unlisted.add(name);
+                    }
+                } catch (NoSuchFileException e) {
+                    // A writer has deleted it during a dry run.
+                }
+            }
+        }
+        return unlisted;
     }
 
     private static boolean exceedsCeiling(StoreDirectory directory, Manifest manifest, ListedSegment listed)

@@ -11,18 +11,15 @@ import io.stave.engine.format.segment.RecordSearch;
 import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentCompression;
 import io.stave.engine.format.segment.SegmentHeader;
-import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.format.segment.SegmentScanner;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.MergedFile;
-import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -57,6 +54,7 @@ final class RebuildInspection {
     private final StoreDirectory directory;
     private final SegmentDiscovery files;
     private final @Nullable Manifest merged;
+    private final RebuildWarnings warnings;
     private final SegmentScanner scanner = new SegmentScanner();
 
     private final SequenceSet seen = new SequenceSet();
@@ -71,6 +69,7 @@ final class RebuildInspection {
         this.directory = directory;
         this.files = files;
         this.merged = files.merged();
+        this.warnings = new RebuildWarnings(directory, files);
     }
 
     /**
@@ -100,11 +99,8 @@ final class RebuildInspection {
         }
         // A record is not lost if another segment has a copy.
         damages.replaceAll(damage -> damage.withRecords(record -> seen.add(record.version())));
-        List<String> missing = missing();
-        boolean decided = merged != null && missing.isEmpty();
-        List<Rebuild.UndecidedKey> undecided =
-                decided || copied.size() == 0 ? List.of() : UndecidedKeys.find(contents, copied);
-        Rebuild rebuild = new Rebuild(reason, List.copyOf(leftovers), undecided, warnings(missing));
+        List<Rebuild.UndecidedKey> undecided = copied.size() == 0 ? List.of() : UndecidedKeys.find(contents, copied);
+        Rebuild rebuild = new Rebuild(reason, List.copyOf(leftovers), undecided, warnings.list(damages));
         return new RepairPlan(manifest(), List.copyOf(damages), List.of(), rebuild);
     }
 
@@ -185,6 +181,7 @@ final class RebuildInspection {
         }
         Scanned scanned = scan(segment, part);
         Salvage salvage = new Salvage(directory, NO_CEILING, scanned.entry, scanned.end);
+        long lastSequence = seen.max();
         SequenceSet duplicates = new SequenceSet();
         salvage.walk(record -> {
             if (!seen.add(record.sequence())) {
@@ -195,17 +192,17 @@ final class RebuildInspection {
             }
         });
         contents.put(segment.name(), salvage);
+        if (salvage.kept() > 0) {
+            warnings.found(segment, lastSequence);
+        }
         boolean redundant = duplicates.size() == salvage.kept();
         if (redundant && (scanned.damage == null || (!segment.isSealed() && !segment.isLog()))) {
-            String why = salvage.kept() == 0
-                    ? "it has no intact records"
-                    : "an interrupted merge left it; other segments have its records";
+            String why = salvage.kept() == 0 ? "it has no intact records" : "older segments have all its records";
             leftovers.add(new Rebuild.Leftover(segment.name(), why));
         } else if (scanned.damage == null && duplicates.size() == 0) {
             intact.add(scanned.entry);
         } else {
-            String reason = Objects.requireNonNullElse(
-                    scanned.damage, "none, but an interrupted merge left some of its records in other segments too");
+            String reason = Objects.requireNonNullElse(scanned.damage, "it repeats records of older segments");
             damages.add(RepairInspection.salvage(directory, NO_CEILING, scanned.entry, scanned.end, reason)
                     .without(duplicates));
         }
@@ -265,40 +262,6 @@ final class RebuildInspection {
                 ? scan.end() == segment.length() && scan.digest() == segment.digest()
                 : scan.stop() == ScanResult.Stop.LIMIT || (segment.isLog() && scan.clean());
         return whole ? null : LogParts.damage(scan);
-    }
-
-    /** The sealed segments that {@code MERGED} lists, but that are gone. */
-    private List<String> missing() throws IOException {
-        Set<String> present = new HashSet<>(directory.list());
-        return merged == null
-                ? List.of()
-                : merged.segments().stream()
-                        .filter(ListedSegment::isSealed)
-                        .map(listed -> SegmentNames.segment(listed.id()))
-                        .filter(name -> !present.contains(name))
-                        .toList();
-    }
-
-    private List<String> warnings(List<String> missing) throws IOException {
-        List<String> warnings = new ArrayList<>();
-        if (merged == null) {
-            warnings.add(
-                    "there is no " + MergedFile.NAME
-                            + " file, which is normal before the first merge and up to release 0.4. If the store stopped during a merge, or with a snapshot open after one, deleted keys may be back");
-        }
-        if (!missing.isEmpty()) {
-            warnings.add(
-                    MergedFile.NAME + " lists missing segments: " + String.join(", ", missing)
-                            + ". Unless an earlier release merged them, their records are lost, and older or deleted values may be back");
-        }
-        if (merged == null && files.writers().size() > 1) {
-            warnings.add("the files were written by " + files.writers().size()
-                    + " stores, which is expected only after a restore");
-        }
-        if (directory.exists(StoreFiles.CHECKPOINT)) {
-            warnings.add("the directory is marked as a checkpoint. If that was interrupted, it lacks segments");
-        }
-        return List.copyOf(warnings);
     }
 
     /** The new epoch and the unknown retention state reject all earlier resume tokens (I14). */

@@ -132,6 +132,7 @@ public final class Repair {
         plan.damages()
                 .forEach(damage -> names.add(HintFile.name(damage.segment().id())));
         plan.undecided().forEach(key -> names.add(key.file()));
+        names.addAll(ManifestCheck.unlistedWithData(directory, plan.manifest())); // the next open deletes them
         names.addAll(OrphanedBlobs.find(directory, plan));
         if (plan.rebuild() != null) {
             names.add(ManifestFile.NAME);

@@ -101,7 +101,7 @@ final class RepairInspection {
     private @Nullable String reason(ListedSegment segment) throws IOException {
         try {
             check(directory, segment);
-            return segment.damaged() ? "none now, but merges skip the segment because one found it damaged" : null;
+            return segment.damaged() ? "it is intact again, but still marked as damaged" : null;
         } catch (CorruptionException e) {
             return describe(e);
         } catch (NoSuchFileException e) {

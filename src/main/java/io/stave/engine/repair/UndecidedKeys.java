@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 
 /**
- * Finds the keys whose fate the leftovers of a merge cannot decide without {@code MERGED}.
+ * Finds the keys whose fate the leftovers of a merge cannot decide, if {@code MERGED} does not record that merge.
  *
  * <p>A segment that shares a record with a finished output was an input of that merge. If one of its puts has neither a
  * copy nor a newer record, then either the merge had not committed and the put is live, or the tombstone was in another

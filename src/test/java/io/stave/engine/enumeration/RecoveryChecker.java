@@ -18,6 +18,7 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.StoreModel;
+import io.stave.engine.repair.Rebuild;
 import io.stave.engine.repair.RepairPlan;
 import io.stave.engine.repair.SimulatedRepair;
 import io.stave.engine.segments.MergedFile;
@@ -118,7 +119,7 @@ final class RecoveryChecker {
         return directory.afterCrash(CrashState.everything());
     }
 
-    /** The segments are the truth: without the MANIFEST, a repair must find what recovery finds. */
+    /** Without the MANIFEST, a repair must find what recovery finds, except for keys that it reports as undecided. */
     private void rebuildManifest(Map<Integer, ModelValue> contents) throws IOException {
         if (left.list().stream().noneMatch(name -> name.endsWith(".seg"))) {
             return;
@@ -126,10 +127,16 @@ final class RecoveryChecker {
         SimulatedDirectory directory = copy(left);
         directory.capacity(AMPLE_CAPACITY);
         directory.delete(ManifestFile.NAME);
-        RepairPlan plan = SimulatedRepair.run(directory, new SimulatedDirectory());
+        SimulatedDirectory quarantine = new SimulatedDirectory();
+        RepairPlan plan = SimulatedRepair.run(directory, quarantine);
+        Map<Integer, ModelValue> decided = new TreeMap<>(contents);
+        for (Rebuild.UndecidedKey undecided : plan.rebuild().undecided()) {
+            assertTrue(quarantine.exists(undecided.file()));
+            decided.values().removeIf(value -> value.version() == undecided.version());
+        }
         assertEquals(List.of(), directory.leaks());
         try (Stave store = open(directory.afterCrash(CrashState.syncedOnly()))) {
-            assertEquals(contents, StoreModel.contents(store), () -> "after rebuilding the MANIFEST: " + plan);
+            assertEquals(decided, StoreModel.contents(store), () -> "after rebuilding the MANIFEST: " + plan);
             checkClean(store);
         }
     }

@@ -1,0 +1,103 @@
+package io.stave.engine.repair;
+
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.segments.ManifestEditor;
+import io.stave.engine.segments.StoreFiles;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Collects the signs that a rebuilt MANIFEST may differ from the lost one. */
+final class RebuildWarnings {
+
+    /** A crash skips more sequences than this, so a smaller gap was once filled. */
+    private static final long MIN_SKIPPED_BY_CRASH = 1L << 21;
+
+    private final StoreDirectory directory;
+    private final SegmentDiscovery files;
+    private final @Nullable Manifest merged;
+
+    /** {@code MERGED} accounts for the segments up to this id. */
+    private final long recordedIds;
+
+    private final List<String> gaps = new ArrayList<>();
+    private boolean unrecordedMerge;
+
+    RebuildWarnings(StoreDirectory directory, SegmentDiscovery files) {
+        this.directory = directory;
+        this.files = files;
+        this.merged = files.merged();
+        this.recordedIds = merged == null ? 0 : merged.segmentIdCeiling();
+    }
+
+    /** Takes each segment with records in id order, and the highest sequence of those before it. */
+    void found(FoundSegment segment, long lastSequence) {
+        if (segment.isOutput() && segment.id() > recordedIds) {
+            unrecordedMerge = true;
+            if (merged == null) {
+                gaps.clear(); // presumably its inputs
+            }
+        } else if (segment.isLog() && followsGap(segment, lastSequence)) {
+            gaps.add("the one before " + segment.name());
+        }
+    }
+
+    private boolean followsGap(FoundSegment segment, long lastSequence) {
+        long predecessor = segment.predecessorId();
+        if (predecessor != 0) {
+            boolean obsolete = merged != null
+                    && predecessor <= recordedIds
+                    && merged.segment(predecessor).isEmpty();
+            return !obsolete && !files.segments().containsKey(predecessor);
+        }
+        // The first segment of an open names no predecessor, but continues its sequences.
+        long known = merged == null ? lastSequence : Math.max(lastSequence, ManifestEditor.lastKnownSequence(merged));
+        long skipped = segment.baseSequence() - 1 - known;
+        return skipped > 0
+                && skipped < MIN_SKIPPED_BY_CRASH
+                && !files.segments().containsKey(segment.id() - 1);
+    }
+
+    List<String> list(List<Damage> damages) throws IOException {
+        Set<String> present = new HashSet<>(directory.list());
+        List<String> warnings = new ArrayList<>();
+        List<String> missing = new ArrayList<>(gaps);
+        if (merged == null) {
+            warnings.add(
+                    "there is no MERGED file, which is normal before the first merge and up to release 0.4."
+                            + " If the store stopped during a merge, or with a snapshot open after one, deleted keys may be back");
+        } else {
+            merged.segments().stream()
+                    .filter(ListedSegment::isSealed)
+                    .map(listed -> SegmentNames.segment(listed.id()))
+                    .filter(name -> !present.contains(name))
+                    .forEach(missing::add);
+            if (unrecordedMerge) {
+                warnings.add("MERGED does not record the last merge, which is normal if that was interrupted."
+                        + " If older files were copied back, or release 0.4 ran it, deleted keys may be back");
+            }
+        }
+        if (!missing.isEmpty()) {
+            warnings.add("segments are missing: " + String.join(", ", missing)
+                    + ". Unless they were merged, their records are lost, and older or deleted values may be back");
+        }
+        if (damages.stream().anyMatch(damage -> damage.cut() != null)) {
+            warnings.add("without the MANIFEST and a hint, damage after the last sync marker looks like a torn tail."
+                    + " If the store was closed cleanly, the bytes that are cut off held acknowledged writes");
+        }
+        if (merged == null && files.writers().size() > 1) {
+            warnings.add("the files were written by " + files.writers().size()
+                    + " stores, which is expected only after a restore");
+        }
+        if (present.contains(StoreFiles.CHECKPOINT)) {
+            warnings.add("the directory is marked as a checkpoint. If that was interrupted, it lacks segments");
+        }
+        return List.copyOf(warnings);
+    }
+}
