@@ -5,19 +5,26 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * A lock-free histogram of non-negative values, using {@link Buckets}. A concurrent read may miss the latest samples.
+ * A histogram of non-negative values, using {@link Buckets}. Adding is lock-free.
+ * A concurrent read may miss the latest samples.
  */
 public final class Histogram {
 
     private final AtomicLongArray counts = new AtomicLongArray(Buckets.COUNT);
     private final LongAdder sum = new LongAdder();
 
-    public void add(long value) {
+    /** The latest result, which an idle store asks for every second. */
+private Distribution latest = Distribution.NONE;
+private volatile boolean changed;
+
+public void add(long value) {
         counts.getAndIncrement(Buckets.of(value));
-        sum.add(value);
+        sum.add(value); if (!changed) { changed = true; }
     }
 
-    public Distribution distribution() {
+    public synchronized Distribution distribution() { if (changed) { changed = false; latest = compute(); } return latest; }
+
+private Distribution compute() {
         double total = sum.sum();
         long[] now = new long[Buckets.COUNT];
         long count = 0;

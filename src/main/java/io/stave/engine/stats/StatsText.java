@@ -1,5 +1,7 @@
 package io.stave.engine.stats;
 
+import java.util.ArrayList;
+
 import io.stave.SegmentStats;
 import io.stave.Stats;
 import java.lang.reflect.InvocationTargetException;
@@ -33,7 +35,7 @@ final class StatsText {
     /** The trailer line. */
     static final String TRAILER = "end";
 
-    private static final Set<String> TIMES = Set.of("time", "uptimeNanos");
+    private static final List<RecordComponent> COMPARED = Stream.of(Stats.class.getRecordComponents()).filter(component -> !Set.of("time", "uptimeNanos").contains(component.getName())).toList();
 
     private StatsText() {}
 
@@ -45,10 +47,8 @@ final class StatsText {
 
     /** Returns all values except the timestamps, for detecting changes. */
     static List<Object> values(Stats stats) {
-        return Stream.of(Stats.class.getRecordComponents())
-                .filter(component -> !TIMES.contains(component.getName()))
-                .map(component -> value(component, stats))
-                .toList();
+        List<Object> values = new ArrayList<>(COMPARED.size());
+for (RecordComponent component : COMPARED) { values.add(value(component, stats)); } return values;
     }
 
     private static void append(StringBuilder text, String prefix, Record metrics) {
