@@ -5,8 +5,8 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * A histogram of non-negative values, using {@link Buckets}. Adding is lock-free.
- * A concurrent read may miss the latest samples.
+ * A histogram of non-negative values, using {@link Buckets}. Adding is lock-free. A concurrent read may miss the latest
+ * samples.
  */
 public final class Histogram {
 
@@ -14,17 +14,27 @@ public final class Histogram {
     private final LongAdder sum = new LongAdder();
 
     /** The latest result, which an idle store asks for every second. */
-private Distribution latest = Distribution.NONE;
-private volatile boolean changed;
+    private Distribution latest = Distribution.NONE;
 
-public void add(long value) {
+    private volatile boolean changed;
+
+    public void add(long value) {
         counts.getAndIncrement(Buckets.of(value));
-        sum.add(value); if (!changed) { changed = true; }
+        sum.add(value);
+        if (!changed) {
+            changed = true;
+        }
     }
 
-    public synchronized Distribution distribution() { if (changed) { changed = false; latest = compute(); } return latest; }
+    public synchronized Distribution distribution() {
+        if (changed) {
+            changed = false;
+            latest = compute();
+        }
+        return latest;
+    }
 
-private Distribution compute() {
+    private Distribution compute() {
         double total = sum.sum();
         long[] now = new long[Buckets.COUNT];
         long count = 0;

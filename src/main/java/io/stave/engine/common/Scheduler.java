@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -214,7 +215,7 @@ public final class Scheduler {
             } catch (OutOfMemoryError e) {
                 earliest = now;
             }
-            lastTick = now;
+            lastTick = now();
             boolean unused = schedule(earliest);
         }
     }
@@ -236,13 +237,19 @@ public final class Scheduler {
         return false;
     }
 
+    /** Holds no lock, since creating threads is slow on a busy machine. Each must arrive before the next is added. */
     private void dispatch(Pool owner, int threads) {
         try {
-            synchronized (this) {
-                for (int i = 0; i < threads && pool == owner; i++) {
-                    execute(() -> runDue(false));
-                }
+            for (int i = 0; i < threads; i++) {
+                Semaphore arrived = new Semaphore(0);
+                owner.executor.execute(() -> {
+                    arrived.release();
+                    runDue(false);
+                });
+                arrived.acquireUninterruptibly();
             }
+        } catch (RejectedExecutionException e) {
+            // The last client has left.
         } catch (OutOfMemoryError e) {
             runDue(true);
         }

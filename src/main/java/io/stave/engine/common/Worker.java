@@ -135,6 +135,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
 
     @Override
     public void runHere(boolean borrowed) {
+        due = UNTIL_WOKEN; // before the monitor, so that the timer's other threads do not queue up for it
         synchronized (this) {
             if (scheduler == null || state != State.IDLE || (closed && tasks.isEmpty())) {
                 return;

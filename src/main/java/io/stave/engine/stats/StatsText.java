@@ -1,11 +1,10 @@
 package io.stave.engine.stats;
 
-import java.util.ArrayList;
-
 import io.stave.SegmentStats;
 import io.stave.Stats;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -35,7 +34,9 @@ final class StatsText {
     /** The trailer line. */
     static final String TRAILER = "end";
 
-    private static final List<RecordComponent> COMPARED = Stream.of(Stats.class.getRecordComponents()).filter(component -> !Set.of("time", "uptimeNanos").contains(component.getName())).toList();
+    private static final List<RecordComponent> COMPARED = Stream.of(Stats.class.getRecordComponents())
+            .filter(component -> !Set.of("time", "uptimeNanos").contains(component.getName()))
+            .toList();
 
     private StatsText() {}
 
@@ -48,7 +49,10 @@ final class StatsText {
     /** Returns all values except the timestamps, for detecting changes. */
     static List<Object> values(Stats stats) {
         List<Object> values = new ArrayList<>(COMPARED.size());
-for (RecordComponent component : COMPARED) { values.add(value(component, stats)); } return values;
+        for (RecordComponent component : COMPARED) {
+            values.add(value(component, stats));
+        }
+        return values;
     }
 
     private static void append(StringBuilder text, String prefix, Record metrics) {

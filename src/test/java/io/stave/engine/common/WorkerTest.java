@@ -292,4 +292,21 @@ class WorkerTest {
         }
         assertTrue(threads.alive().stream().noneMatch(thread -> thread.getContextClassLoader() == application));
     }
+
+    /** On a busy machine, creating threads takes longer than a tick. */
+    @Test
+    void timerHoldsNoLockWhileItCreatesAThread() throws Exception {
+        CompletableFuture<Boolean> locked = new CompletableFuture<>();
+        Scheduler[] scheduler = new Scheduler[1];
+        scheduler[0] = new Scheduler(body -> {
+            if (Thread.currentThread().getName().equals("stave-timer")) {
+                locked.complete(Thread.holdsLock(scheduler[0]));
+            }
+            return new Thread(body);
+        });
+        try (Worker timed = new Worker("stave-test", health, scheduler[0], () -> 1)) {
+            timed.runHere(true);
+            assertFalse(get(locked));
+        }
+    }
 }
