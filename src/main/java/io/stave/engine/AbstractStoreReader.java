@@ -189,7 +189,7 @@ abstract class AbstractStoreReader implements StaveReader {
         return keys.sorted();
     }
 
-    /** Closes the files used by range cursors. Called when the store closes. */
+    /** Frees the memory used by range cursors. Called when the store closes. */
     final void closeRanges() {
         keys.end();
     }

@@ -165,6 +165,7 @@ public final class StoreCloser {
     private void releaseResources(boolean readersLeft) throws IOException {
         try (components.directory;
                 components.lock) {
+            components.segments.all().forEach(segment -> segment.hint().close());
             if (readersLeft) {
                 components.segments.all().forEach(segment -> segment.mapping().release());
                 components.keydir.close();

@@ -56,7 +56,7 @@ public record AffectedKeys(boolean recordsDamaged, long count, List<String> keys
             throws IOException {
         IntHashSet listed = new IntHashSet();
         try (HintReader hint = files.openHint()) {
-            hint.salvage(entry -> listed.add(entry.offset()));
+            hint.salvage(entry -> listed.add((int) entry.offset()));
         } catch (BadHintException e) {
             // Without its header, the hint lists nothing.
         }

@@ -162,7 +162,7 @@ public final class HintDiff {
     private static boolean same(HintCursor entry, RecordCursor record) {
         return entry.kind() == record.kind()
                 && entry.sequence() == record.sequence()
-                && entry.recordLength() == record.length()
+                && entry.length() == record.length()
                 && entry.expiry() == record.expiry()
                 && Arrays.equals(entry.key(), record.key());
     }
@@ -179,7 +179,7 @@ public final class HintDiff {
     }
 
     private static String describe(HintCursor entry) {
-        return describe(entry.kind(), entry.sequence(), entry.recordLength(), entry.expiry());
+        return describe(entry.kind(), entry.sequence(), entry.length(), entry.expiry());
     }
 
     private static String describe(RecordCursor record) {

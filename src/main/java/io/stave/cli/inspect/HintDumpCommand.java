@@ -8,6 +8,7 @@ import io.stave.engine.format.hint.HintCursor;
 import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.hint.HintWalk;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.io.FileWindow;
 import java.io.IOException;
 import java.util.List;
@@ -85,17 +86,17 @@ public final class HintDumpCommand extends DumpCommand {
         return List.of();
     }
 
-    private void print(HintCursor entry, Consumer<Line> out) {
+    private void print(KeyEntry entry, Consumer<Line> out) {
         if (printed < range.limit() && (bounds == null || bounds.contains(entry.key()))) {
             printed++;
             out.accept(line(entry));
         }
     }
 
-    private Line line(HintCursor entry) {
+    private Line line(KeyEntry entry) {
         return new Line(
                 entry.offset(),
-                entry.recordLength(),
+                entry.length(),
                 entry.sequence(),
                 HintDiff.kind(entry.kind()),
                 false,

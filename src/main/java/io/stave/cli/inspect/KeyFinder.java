@@ -16,6 +16,7 @@ import io.stave.engine.format.hint.SortedHint;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
@@ -253,9 +254,9 @@ final class KeyFinder {
             }
         }
 
-        private void offer(HintCursor entry) {
+        private void offer(KeyEntry entry) {
             if (isKey(entry.buffer(), entry.keyPosition(), entry.keyLength())) {
-                offer(entry.offset(), entry.recordLength(), entry.sequence(), entry.kind(), entry.expiry());
+                offer(entry.offset(), entry.length(), entry.sequence(), entry.kind(), entry.expiry());
             }
         }
 

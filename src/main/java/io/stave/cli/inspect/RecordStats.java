@@ -6,7 +6,7 @@ import io.stave.cli.terminal.Bars;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Units;
-import io.stave.engine.format.hint.HintCursor;
+import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
 import java.util.List;
@@ -90,8 +90,8 @@ public record RecordStats(
         private long minVersion = Long.MAX_VALUE;
         private long maxVersion;
 
-        void add(HintCursor entry) {
-            add(entry.kind(), entry.hasExpiry(), entry.sequence(), entry.keyLength(), entry.recordLength());
+        void add(KeyEntry entry) {
+            add(entry.kind(), entry.hasExpiry(), entry.sequence(), entry.keyLength(), entry.length());
         }
 
         void add(RecordCursor record) {

@@ -13,7 +13,7 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
-import io.stave.engine.recovery.SealedFiles;
+import io.stave.engine.segments.SegmentVerifier;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.segments.StoreLock;
 import java.io.Closeable;
@@ -203,7 +203,7 @@ final class CheckpointTarget implements Closeable {
             return false;
         }
         try {
-            SealedFiles.check(listed -> directory.open(SegmentNames.segment(listed.id())), segment);
+            SegmentVerifier.check(listed -> directory.open(SegmentNames.segment(listed.id())), segment);
             return true;
         } catch (CorruptionException e) {
             delete(segment.id());

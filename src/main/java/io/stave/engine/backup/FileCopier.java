@@ -13,7 +13,8 @@ import io.stave.engine.io.FileInUseException;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
-import io.stave.engine.recovery.SealedFiles;
+import io.stave.engine.segments.SegmentHint;
+import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -65,7 +66,7 @@ final class FileCopier {
             bytesCopied += segment.length();
         }
         try (ReadableFile file = target.open(name)) {
-            SealedFiles.scan(file, segment, record -> checkCancelled.run());
+            SegmentVerifier.scan(file, segment, record -> checkCancelled.run());
         }
         transferHint(segment);
     }
@@ -86,8 +87,7 @@ final class FileCopier {
         } catch (NoSuchFileException e) {
             return;
         }
-        try (HintReader hint =
-                HintReader.open(target, segment.storeId(), segment.id(), segment.length(), segment.digest())) {
+        try (HintReader hint = SegmentHint.open(target, segment)) {
             hint.read(entry -> checkCancelled.run());
             hint.filter();
         } catch (BadHintException e) {

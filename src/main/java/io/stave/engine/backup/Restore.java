@@ -14,7 +14,7 @@ import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.recovery.SealedFiles;
+import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -73,7 +73,7 @@ public final class Restore {
         for (ListedSegment segment : manifest.segments()) {
             String name = SegmentNames.segment(segment.id());
             try (ReadableFile file = source.open(name)) {
-                SealedFiles.scan(file, segment, visitor);
+                SegmentVerifier.scan(file, segment, visitor);
             } catch (NoSuchFileException e) {
                 throw new CorruptionException(name, 0, "a segment that the MANIFEST lists", "no file");
             }

@@ -2,8 +2,7 @@ package io.stave.engine.changes;
 
 import io.stave.CorruptionException;
 import io.stave.engine.changes.ChangeSource.Part;
-import io.stave.engine.format.hint.BadHintException;
-import io.stave.engine.format.hint.HintReader;
+import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
@@ -14,7 +13,6 @@ import io.stave.engine.range.SegmentReplacedException;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Lists the records of one segment for one cursor, from the hint or from the segment itself. Not thread-safe. */
@@ -85,20 +83,7 @@ final class SegmentChanges {
 
     /** Lists the latest record of each key, in key order. Returns false if the segment has no usable hint. */
     boolean listHint(Visitor visitor) {
-        Segment segment = segment();
-        if (!part.sealed() || segment.hintBytes() != 0) {
-            return false;
-        }
-        try (HintReader hint = HintReader.open(
-                reads.directory(), segment.storeId(), segment.id(), segment.length(), segment.digest())) {
-            hint.read(entry -> {
-                boolean matches = hasPrefix(entry.buffer(), entry.keyPosition(), entry.keyLength());
-                boolean unused = visitor.visit(entry.sequence(), entry.offset(), entry.recordLength(), matches, false);
-            });
-            return true;
-        } catch (BadHintException e) {
-            return false;
-        }
+        return part.sealed() && segment().hint().tryRead(entry -> visit(entry, false, visitor));
     }
 
     /**
@@ -112,7 +97,7 @@ final class SegmentChanges {
         walk.open(file(), segment(), from, end);
         try {
             RecordCursor record = walk.next();
-            while (record != null && visit(record, visitor)) {
+            while (record != null && visit(record, (record.flags() & RecordFormat.CONTINUES) == 0, visitor)) {
                 record = walk.next();
             }
         } catch (CorruptionException e) {
@@ -126,30 +111,14 @@ final class SegmentChanges {
         }
     }
 
-    private boolean visit(RecordCursor record, Visitor visitor) {
+    private boolean visit(KeyEntry entry, boolean endsBatch, Visitor visitor) {
         return visitor.visit(
-                record.sequence(),
-                (int) record.offset(),
-                record.length(),
-                hasPrefix(record.buffer(), record.keyPosition(), record.keyLength()),
-                (record.flags() & RecordFormat.CONTINUES) == 0);
+                entry.sequence(), (int) entry.offset(), entry.length(), entry.hasPrefix(prefix), endsBatch);
     }
 
     private SegmentFile file() {
         return new SegmentFile(reads, segment(), replaced -> {
             throw new SegmentReplacedException(replaced.name());
         });
-    }
-
-    private boolean hasPrefix(ByteBuffer buffer, int keyPosition, int keyLength) {
-        if (keyLength < prefix.length) {
-            return false;
-        }
-        for (int i = 0; i < prefix.length; i++) {
-            if (buffer.get(keyPosition + i) != prefix[i]) {
-                return false;
-            }
-        }
-        return true;
     }
 }

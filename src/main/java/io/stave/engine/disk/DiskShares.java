@@ -51,7 +51,7 @@ record DiskShares(long merge, long deletes, long hints, long hintInFlight, long 
         long hints = 0;
         for (Segment segment : segments.list()) {
             copies = Math.max(copies, MergeSpace.maxBytesToCopy(segment));
-            hints += segment.hintBytes();
+            hints += segment.hint().pendingBytes();
         }
         long merge = copies + copies / HINT_SHARE + mergeOverhead(segments, volume) + slack(volume);
         return new DiskShares(

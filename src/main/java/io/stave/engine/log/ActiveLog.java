@@ -280,7 +280,7 @@ public final class ActiveLog implements AutoCloseable {
         for (int i = 0; i < group.count(); i++) {
             appender.digest().add(RecordFormat.storedChecksum(buffer, group.at(i)));
         }
-        appender.segment().addHintBytes(group.hintBytes());
+        appender.segment().hint().addPendingBytes(group.hintBytes());
         int bytes = group.end() - from;
         appender.advance(bytes, group.lastSequence());
         counters.appended(bytes);

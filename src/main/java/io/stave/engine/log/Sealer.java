@@ -136,7 +136,7 @@ public final class Sealer {
     }
 
     private void seal(SegmentAppender appender, ListedSegment entry) {
-        hints.make(entry, appender.segment().hintBytes());
+        hints.make(entry, appender.segment().hint().pendingBytes());
         manifestEditor.seal(entry);
         appender.segment().seal(entry.digest());
     }

@@ -12,8 +12,8 @@ import io.stave.engine.format.hint.HintBuffer;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.hint.HintWriter;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordEstimate;
-import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
@@ -22,7 +22,6 @@ import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ObsoleteFiles;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -63,6 +62,8 @@ public final class SegmentHints {
     /** The collected entries of the active segment. Write leader only. */
     private HintBuffer current;
 
+    private final RecordCursor record = new RecordCursor();
+
     public SegmentHints(WriteContext store) {
         this.directory = store.directory();
         this.segments = store.segments();
@@ -84,20 +85,10 @@ public final class SegmentHints {
 
     /** Collects the entries of an appended group. */
     void note(GroupRecords group) {
-        ByteBuffer records = group.buffer();
+
         for (int i = 0; i < group.count(); i++) {
-            int at = group.at(i);
-            int flags = RecordFormat.flags(records, at);
-            current.add(
-                    RecordFormat.kind(records, at),
-                    flags,
-                    RecordFormat.sequence(records, at),
-                    group.offset(i),
-                    group.length(i),
-                    group.expiry(i),
-                    records,
-                    RecordFormat.keyOffset(at, flags),
-                    RecordFormat.keyLength(records, at));
+            record.set(group.buffer(), group.at(i), group.offset(i), group.length(i));
+            current.add(record);
         }
     }
 
@@ -171,7 +162,8 @@ public final class SegmentHints {
             if (segment != null && !listed.damaged()) {
                 attempt(() -> {
                     RecordEstimate.Estimate expected = builder.estimate(listed);
-                    segment.addHintBytes(expected.records() * HintWriter.bytesFor(0, true) + expected.keyBytes());
+                    segment.hint()
+                            .markRebuilding(expected.records() * HintWriter.bytesFor(0, true) + expected.keyBytes());
                     missing.add(new Missing(listed, segment, expected.records()));
                 });
             }
@@ -205,14 +197,14 @@ public final class SegmentHints {
         } catch (StaveException e) {
             errorHandler.notReported(e);
         } finally {
-            next.segment().clearPendingHint();
+            next.segment().hint().markReady();
         }
     }
 
     private void build(Missing next) throws IOException {
         ListedSegment segment = next.listed();
         try {
-            if (!space.makeRoomForMissingHint(next.segment().hintBytes())) {
+            if (!space.makeRoomForMissingHint(next.segment().hint().pendingBytes())) {
                 throw new NoSpaceException(
                         HintFile.name(segment.id()), "the remaining space is reserved for merges and deletes");
             }

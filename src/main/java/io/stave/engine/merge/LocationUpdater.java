@@ -1,19 +1,15 @@
 package io.stave.engine.merge;
 
-import io.stave.engine.format.hint.BadHintException;
-import io.stave.engine.format.hint.HintReader;
-import io.stave.engine.format.segment.ScanResult;
-import io.stave.engine.format.segment.SegmentHeader;
-import io.stave.engine.format.segment.SegmentScanner;
+import io.stave.engine.format.hint.HintVisitor;
+import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.io.MappedFile;
-import io.stave.engine.io.ReadableFile;
-import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.SegmentVerifier;
 import io.stave.engine.write.KeydirUpdater;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -31,7 +27,6 @@ final class LocationUpdater {
 
     private static final int BATCH_SIZE = ReadPath.PREFETCH_BATCH;
 
-    private final StoreDirectory directory;
     private final KeyHash hash;
     private final ReadPath reads;
     private final KeydirUpdater keydirUpdater;
@@ -56,7 +51,7 @@ final class LocationUpdater {
 
     /** {@code inputs} are the handles of the merged segments. */
     LocationUpdater(MergeContext context, Set<Integer> inputs) {
-        this.directory = context.store().directory();
+
         this.hash = context.store().hash();
         this.reads = context.store().reads();
         this.keydirUpdater = context.keydirUpdater();
@@ -66,76 +61,37 @@ final class LocationUpdater {
 
     /** Repoints the keydir to the live records of an output, and accounts for its tombstones and expiries. */
     void repoint(Segment copy, MergeOutput.Finished made) throws IOException {
-        if (!made.distinctKeys() || !byHint(copy, made.records())) {
-            byRecords(copy);
-        }
-    }
-
-    /** Returns false if the hint is incomplete, since it lists only the latest record of each key. */
-    private boolean byHint(Segment copy, long records) {
-        try (HintReader hint = HintReader.open(directory, copy.storeId(), copy.id(), copy.length(), copy.digest())) {
-            if (hint.entries() != records) {
-                return false;
-            }
-            hint.read(entry -> {
-                add(copy, entry.buffer(), entry.keyPosition(), entry.keyLength(), entry.offset(), entry.recordLength());
-                if (entry.hasExpiry()) {
-                    copy.registerExpiry(entry.expiry());
-                }
-            });
-            moveAll(copy);
-            return true;
-        } catch (BadHintException e) {
-            waiting = 0;
-            return false;
-        }
-    }
-
-    /**
-     * Scans the output through its mapping. The merge is already committed, so this must not need a file descriptor.
-     */
-    private void byRecords(Segment copy) throws IOException {
-        try (ReadableFile file = new MappedFile(copy.name(), copy.mapping())) {
-            SegmentHeader header = SegmentHeader.read(file, copy.storeId(), copy.id());
-            ScanResult result = new SegmentScanner().scan(file, header, copy.length(), false, record -> {
-                if (record.tombstone()) {
-                    copy.addTombstone(record.length());
-                    return;
-                }
-                add(
-                        copy,
-                        record.buffer(),
-                        record.keyPosition(),
-                        record.keyLength(),
-                        (int) record.offset(),
-                        record.length());
-                if (record.hasExpiry()) {
-                    copy.registerExpiry(record.expiry());
-                }
-            });
-            if (result.end() != copy.length()) {
-                throw new IOException(
-                        copy.name() + ": stopped at offset " + result.stoppedAt() + ": " + result.reason());
-            }
+        HintVisitor visitor = entry -> add(copy, entry);
+        if (!made.distinctKeys() || !copy.hint().tryRead(visitor)) {
+            // The merge is already committed, so this must not need a file descriptor.
+            SegmentVerifier.scan(new MappedFile(copy.name(), copy.mapping()), made.listed(), visitor::entry);
         }
         moveAll(copy);
     }
 
-    private void add(Segment copy, ByteBuffer from, int keyPosition, int keyLength, int offset, int length) {
+    private void add(Segment copy, KeyEntry entry) {
+        if (entry.tombstone()) {
+            copy.addTombstone(entry.length());
+            return;
+        }
+        int keyLength = entry.keyLength();
         int at = waiting == 0 ? 0 : ends[waiting - 1];
         if (keys.capacity() - at < keyLength) {
             keys = ByteBuffer.allocate(2 * (at + keyLength)).put(0, keys, 0, at);
         }
-        keys.put(at, from, keyPosition, keyLength);
-        hash.hash(from, keyPosition, keyLength, fingerprint);
+        keys.put(at, entry.buffer(), entry.keyPosition(), keyLength);
+        hash.hash(entry.buffer(), entry.keyPosition(), keyLength, fingerprint);
         highs[waiting] = fingerprint.high;
         lows[waiting] = fingerprint.low;
-        offsets[waiting] = offset;
-        lengths[waiting] = length;
+        offsets[waiting] = (int) entry.offset();
+        lengths[waiting] = entry.length();
         ends[waiting] = at + keyLength;
         waiting++;
         if (waiting == BATCH_SIZE) {
             moveAll(copy);
+        }
+        if (entry.hasExpiry()) {
+            copy.registerExpiry(entry.expiry());
         }
     }
 

@@ -78,7 +78,7 @@ final class MergeJob {
 
     private TombstoneRule newRule() {
         Set<Long> ids = inputs.stream().map(Segment::id).collect(Collectors.toSet());
-        return new TombstoneRule(context.store().directory(), live, ids);
+        return new TombstoneRule(context.store().hash(), live, ids);
     }
 
     private static boolean mayHoldShadows(Segment input) {

@@ -5,8 +5,8 @@ import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintBuffer;
 import io.stave.engine.format.hint.HintWriter;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
-import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.log.WriteContext;
 import io.stave.engine.segments.SegmentWriter;
@@ -79,34 +79,24 @@ final class MergeOutput implements Closeable {
 
     /** Appends a copy of a verified record, with its value replaced unless {@code recoded} is null. */
     void append(RecordCursor record, Recoder.@Nullable Value recoded) throws IOException {
-        long offset = segment.length();
+
         if (recoded == null) {
             segment.append(record);
         } else {
             segment.append(record, recoded.bytes(), recoded.compressed());
         }
-        addToHint(record, record.kind(), record.flags(), (int) (segment.length() - offset));
+        addToHint(segment.last());
     }
 
     /** Replaces a verified record with a tombstone of the same key and sequence, which is never longer. */
     void appendTombstone(RecordCursor record) throws IOException {
         distinctKeys = false;
         segment.appendTombstone(record.buffer(), record.keyPosition(), record.keyLength(), record.sequence());
-        addToHint(record, RecordFormat.TOMBSTONE, 0, RecordFormat.length(record.keyLength(), 0, false));
+        addToHint(segment.last());
     }
 
-    /** Adds the hint entry for the last appended record, which took {@code length} bytes. */
-    private void addToHint(RecordCursor record, int kind, int flags, int length) {
-        hint.add(
-                kind,
-                flags,
-                record.sequence(),
-                segment.length() - length,
-                length,
-                record.expiry(),
-                record.buffer(),
-                record.keyPosition(),
-                record.keyLength());
+    private void addToHint(KeyEntry record) {
+        hint.add(record);
         records++;
         hintBytes += HintWriter.bytesFor(record.keyLength(), record.hasExpiry());
     }

@@ -7,8 +7,6 @@ import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintBuffer;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.segment.RecordCursor;
-import io.stave.engine.format.segment.ScanResult;
-import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentScanner;
 import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.io.NoSpaceException;
@@ -19,6 +17,7 @@ import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.HintBuilder;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -188,9 +187,9 @@ final class MergeWorker {
 
     private void scan(Segment input, Visitor visitor) throws IOException {
         try (ReadableFile file = context.store().directory().open(input.name())) {
-            SegmentHeader header = SegmentHeader.read(file, input.storeId(), input.id());
+
             prefetcher.begin();
-            ScanResult result = scanner.scan(file, header, input.length(), false, record -> {
+            SegmentVerifier.scan(scanner, file, input.listed(), record -> {
                 if (context.cancelled().getAsBoolean()) {
                     throw new StoreClosedException();
                 }
@@ -201,11 +200,9 @@ final class MergeWorker {
                 prefetcher.at(record);
                 visitor.record(input, record);
             });
-            if (result.end() != input.length() || result.digest() != input.digest()) {
-                throw damaged(input, result.stoppedAt(), result.expected(), result.actual());
-            }
+
         } catch (CorruptionException e) {
-            throw damaged(input, e.offset(), e.expected(), e.actual());
+            throw damaged(input, e);
         } catch (UnmergeableSegmentException e) {
             throw e;
         } catch (IOException e) {
@@ -221,14 +218,14 @@ final class MergeWorker {
         }
     }
 
-    private UnmergeableSegmentException damaged(Segment input, long offset, String expected, String actual) {
+    private UnmergeableSegmentException damaged(Segment input, CorruptionException e) {
         context.store()
                 .events()
                 .corruption(new CorruptionException(
                         input.name(),
-                        offset,
-                        expected,
-                        actual,
+                        e.offset(),
+                        e.expected(),
+                        e.actual(),
                         "The segment is left unmerged; its other keys remain readable. Check the disk. Then close"
                                 + " the store, restore the file if a backup has it, and run 'stave repair'."));
         return new UnmergeableSegmentException(input, true);

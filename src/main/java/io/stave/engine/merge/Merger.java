@@ -19,7 +19,6 @@ import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.NoSpaceException;
-import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.Sealer;
@@ -400,7 +399,7 @@ public final class Merger {
      */
     private void commit(MergeJob round, List<Segment> inputs, List<Segment> copies) throws IOException {
         for (ListedSegment listed : round.outputs()) {
-            copies.add(open(listed));
+            copies.add(Segment.open(directory, listed));
         }
         // The records that supersede dropped ones must be durable before the inputs are deleted (I7).
         log.force();
@@ -466,21 +465,6 @@ public final class Merger {
         }
     }
 
-    private Segment open(ListedSegment listed) throws IOException {
-        try (ReadableFile file = directory.open(SegmentNames.segment(listed.id()))) {
-            return Segment.sealed(
-                            listed.storeId(),
-                            listed.id(),
-                            file.map(listed.length()),
-                            listed.length(),
-                            listed.digest(),
-                            listed.minSequence(),
-                            listed.maxSequence(),
-                            false)
-                    .with(listed.compression());
-        }
-    }
-
     private void unlink(Segment input) {
         segments.remove(input);
         input.mapping().release();
@@ -488,6 +472,7 @@ public final class Merger {
     }
 
     private void delete(Segment input) {
+        input.hint().close();
         try {
             directory.delete(input.name());
             directory.delete(HintFile.name(input.id()));

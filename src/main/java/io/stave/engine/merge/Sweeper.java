@@ -4,13 +4,9 @@ import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.StoreLog;
-import io.stave.engine.format.hint.BadHintException;
-import io.stave.engine.format.hint.HintReader;
+import io.stave.engine.format.hint.HintVisitor;
+import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordFormat;
-import io.stave.engine.format.segment.ScanResult;
-import io.stave.engine.format.segment.SegmentHeader;
-import io.stave.engine.format.segment.SegmentScanner;
-import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyHash;
@@ -22,7 +18,6 @@ import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.write.KeydirUpdater;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -165,7 +160,8 @@ public final class Sweeper {
         boolean sealed = segment.state() == Segment.State.SEALED;
         long earliest = segment.beginSweep(); // restored if the scan fails for any reason
         try {
-            Walk walk = walk(segment, sealed, now);
+            Walk walk = new Walk(segment, now);
+            segment.hint().readOrScan(walk);
             earliest = walk.earliest;
             if (sealed) {
                 segment.sweepNotBefore(walk.due());
@@ -182,54 +178,8 @@ public final class Sweeper {
         }
     }
 
-    private Walk walk(Segment segment, boolean sealed, long now) throws IOException {
-        if (sealed) {
-            Walk walk = new Walk(segment, now);
-            if (walkedHint(segment, walk)) {
-                return walk;
-            }
-        }
-        Walk walk = new Walk(segment, now);
-        scan(segment, walk);
-        return walk;
-    }
-
-    private boolean walkedHint(Segment segment, Walk walk) {
-        try (HintReader hint =
-                HintReader.open(directory, segment.storeId(), segment.id(), segment.length(), segment.digest())) {
-            hint.read(entry ->
-                    walk.see(entry.expiry(), entry.offset(), entry.buffer(), entry.keyPosition(), entry.keyLength()));
-            return true;
-        } catch (BadHintException e) {
-            return false;
-        }
-    }
-
-    private void scan(Segment segment, Walk walk) throws IOException {
-        long length = segment.length();
-        try (ReadableFile file = directory.open(segment.name())) {
-            SegmentHeader header = SegmentHeader.read(file, segment.storeId(), segment.id());
-            ScanResult result = new SegmentScanner()
-                    .scan(
-                            file,
-                            header,
-                            length,
-                            false,
-                            record -> walk.see(
-                                    record.expiry(),
-                                    record.offset(),
-                                    record.buffer(),
-                                    record.keyPosition(),
-                                    record.keyLength()));
-            if (result.end() != length) {
-                throw new IOException(
-                        segment.name() + ": stopped at offset " + result.stoppedAt() + ": " + result.reason());
-            }
-        }
-    }
-
     /** One pass over the records of a segment. */
-    private final class Walk {
+    private final class Walk implements HintVisitor {
         private final Segment segment;
         private final long now;
         private final ExpiryHistogram later = new ExpiryHistogram();
@@ -243,18 +193,20 @@ public final class Sweeper {
             this.now = now;
         }
 
-        void see(long expiry, long offset, ByteBuffer buffer, int keyPosition, int keyLength) {
+        @Override
+        public void entry(KeyEntry entry) {
+            long expiry = entry.expiry();
             if (closed) {
                 throw new StoreClosedException();
             }
             if (expiry == RecordFormat.NO_EXPIRY) {
                 return;
             }
-            hash.hash(buffer, keyPosition, keyLength, fingerprint);
-            key.at(buffer, keyPosition, keyLength);
+            hash.hash(entry.buffer(), entry.keyPosition(), entry.keyLength(), fingerprint);
+            key.at(entry.buffer(), entry.keyPosition(), entry.keyLength());
             boolean live = reads.findPublished(fingerprint.high, fingerprint.low, key, location)
                     && location.segment == segment.handle()
-                    && location.offset == offset;
+                    && location.offset == entry.offset();
             if (!live) {
                 return;
             }

@@ -1,15 +1,12 @@
 package io.stave.engine.merge;
 
-import io.stave.engine.format.hint.BadHintException;
-import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.hint.KeyFilter;
-import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.segments.Segment;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which tombstones a merge may drop (I6). Dropping one while an older record of its key remains on disk would
@@ -30,7 +27,7 @@ final class TombstoneRule {
 
     private static final int INITIAL_CAPACITY = 1024;
 
-    private final StoreDirectory directory;
+    private final KeyHash hash;
     private final List<Segment> others;
     private final int maxCount;
 
@@ -46,12 +43,12 @@ final class TombstoneRule {
     private long[] droppable = {};
 
     /** Creates the rule for a merge of {@code inputs}, given all live segments. */
-    TombstoneRule(StoreDirectory directory, List<Segment> live, Set<Long> inputs) {
-        this(directory, live, inputs, MAX_TOMBSTONES);
+    TombstoneRule(KeyHash hash, List<Segment> live, Set<Long> inputs) {
+        this(hash, live, inputs, MAX_TOMBSTONES);
     }
 
-    TombstoneRule(StoreDirectory directory, List<Segment> live, Set<Long> inputs, int maxCount) {
-        this.directory = directory;
+    TombstoneRule(KeyHash hash, List<Segment> live, Set<Long> inputs, int maxCount) {
+        this.hash = hash;
         this.others =
                 live.stream().filter(segment -> !inputs.contains(segment.id())).toList();
         this.maxCount = maxCount;
@@ -99,7 +96,7 @@ final class TombstoneRule {
         for (int i = stay.nextClearBit(0); i < count; i = stay.nextClearBit(i + 1)) {
             if (other.minSequence() < sequences[i]) {
                 if (!asked) {
-                    filter = filter(other);
+                    filter = other.hint().filter(hash);
                     asked = true;
                 }
                 if (filter == null || filter.mayContain(fingerprints[i])) {
@@ -122,18 +119,5 @@ final class TombstoneRule {
     /** Whether every submitted tombstone was evaluated. */
     boolean complete() {
         return complete;
-    }
-
-    private @Nullable KeyFilter filter(Segment segment) {
-        if (segment.state() != Segment.State.SEALED) {
-            return null;
-        }
-        try (HintReader hint =
-                HintReader.open(directory, segment.storeId(), segment.id(), segment.length(), segment.digest())) {
-            return hint.filter();
-        } catch (BadHintException e) {
-            // Hints are optional: without one, the tombstone is kept.
-            return null;
-        }
     }
 }

@@ -31,11 +31,9 @@ public final class LiveKeys implements RangeSource {
         this.reads = reads;
         this.events = events;
         this.timeline = timeline;
-        this.sorted = new SortedKeys(
-                reads.directory(),
-                segment -> new SegmentFile(reads, segment, replaced -> {
-                    throw new SegmentReplacedException(replaced.name());
-                }));
+        this.sorted = new SortedKeys(segment -> new SegmentFile(reads, segment, replaced -> {
+            throw new SegmentReplacedException(replaced.name());
+        }));
     }
 
     @Override
@@ -81,7 +79,7 @@ public final class LiveKeys implements RangeSource {
 
     /** A hint that was missing at open may not have been rebuilt yet. */
     private static SortedKeys.Part part(Segment segment) {
-        boolean hinted = segment.state() == Segment.State.SEALED && segment.hintBytes() == 0;
+        boolean hinted = segment.hint().isReady();
         return new SortedKeys.Part(segment, segment.length(), hinted);
     }
 
@@ -112,8 +110,8 @@ public final class LiveKeys implements RangeSource {
     @Override
     public void close() {}
 
-    /** Closes all files. Called when the store is closed. */
+    /** Frees the sorted keys. Called when the store is closed. */
     public void end() {
-        sorted.close();
+        sorted.clear();
     }
 }

@@ -3,16 +3,15 @@ package io.stave.engine.range;
 import io.stave.CorruptionException;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintCursor;
-import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.hint.HintSorter;
 import io.stave.engine.format.hint.SortedHint;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.ReadableFile;
-import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.range.RecordRun.Records;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.SegmentHint;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -30,43 +29,50 @@ final class SegmentKeys {
     /** A run with fewer records is merged into its predecessor, unless that is much longer. */
     private static final int MAX_MERGED_RUN = 1 << 17;
 
-    private final StoreDirectory directory;
     private final Segment segment;
     private final ReadableFile file;
-    private final boolean keepOpen;
 
-    // Written under this object's lock, except by close.
-    private volatile @Nullable SortedHint hint;
-    private volatile boolean hintUnusable;
+    /** The segment's hint if these keys could not be read from it. Other readers make their own attempt. */
+    private volatile @Nullable SegmentHint failedHint;
+
+    private volatile boolean usesHint;
 
     // Guarded by this.
     private final List<Records> runs = new ArrayList<>();
     private long end = SegmentHeader.LENGTH;
     private @Nullable CorruptionException damage;
 
-    /** {@code keepOpen} is whether the hint file may stay open until {@link #close}. */
-    SegmentKeys(StoreDirectory directory, Segment segment, ReadableFile file, boolean keepOpen) {
-        this.directory = directory;
+    SegmentKeys(Segment segment, ReadableFile file) {
         this.segment = segment;
         this.file = file;
-        this.keepOpen = keepOpen;
     }
 
     /**
      * Adds runs that together contain all keys in the given part of the segment.
      *
+     * @param keepOpen see {@link SegmentHint#sorted}
      * @param walk the scanner to read records with
      * @param evenIfDamaged whether keys after a corrupt record may be omitted
      * @throws CorruptionException if a record fails verification, which hides the keys after it
      */
-    synchronized void addTo(List<KeyRun> all, SortedKeys.Part part, SegmentWalk walk, boolean evenIfDamaged)
+    synchronized void addTo(
+            List<KeyRun> all, SortedKeys.Part part, boolean keepOpen, SegmentWalk walk, boolean evenIfDamaged)
             throws IOException {
-        SortedHint sorted = part.hintCounts() ? sortedHint() : null;
+        // A read-only store replaces its segment objects when it reloads, so use the part's.
+        SegmentHint hint = part.segment().hint();
+        SortedHint sorted = part.hintCounts() ? sorted(hint, keepOpen, part.length()) : null;
+        usesHint = sorted != null;
         if (sorted != null) {
+            runs.clear();
+            end = SegmentHeader.LENGTH;
+            damage = null;
             for (int run = 0; run < sorted.runs(); run++) {
-                all.add(new HintRun(this, segment, sorted.walk(run)));
+                all.add(new HintRun(this, part.segment(), sorted.walk(run)));
             }
             return;
+        }
+        if (hint.isClosed()) {
+            throw new SegmentReplacedException(segment.name());
         }
         sortUpTo(part.length(), walk);
         if (damage != null && !evenIfDamaged) {
@@ -106,85 +112,60 @@ final class SegmentKeys {
 
     /** Whether the keys come from the hint, so that no runs are kept in memory. */
     boolean usesHint() {
-        return hint != null;
+        return usesHint;
     }
 
     /** Whether the in-memory runs can be dropped because the segment has since been sealed. */
     boolean isOutdated() {
-        return hint == null && !hintUnusable && segment.state() == Segment.State.SEALED;
+        return !usesHint && failedHint == null && segment.state() == Segment.State.SEALED;
     }
 
-    private @Nullable SortedHint sortedHint() throws IOException {
-        if (hintUnusable) {
+    private @Nullable SortedHint sorted(SegmentHint hint, boolean keepOpen, long length) throws IOException {
+        if (hint.equals(failedHint)) {
             return null;
-        }
-        SortedHint open = hint;
-        if (open != null) {
-            return open;
         }
         try {
-            open = SortedHint.open(this::openHint, keepOpen);
-            if (open == null) {
-                hintUnusable = true;
-                readUnsortedHint();
-                return null;
+            SortedHint sorted = hint.sorted(keepOpen);
+            if (sorted == null && hint.isReady()) {
+                failedHint = hint;
+                readUnsorted(hint, length);
             }
+            return sorted;
         } catch (BadHintException e) {
-            hintUnusable = true; // fall back to the segment
+            failedHint = hint;
             return null;
         }
-        hint = open;
-        runs.clear();
-        end = SegmentHeader.LENGTH;
-        damage = null;
-        if (hintUnusable) {
-            close(); // closed concurrently; scans of the hint will notice
-        }
-        return open;
-    }
-
-    private HintReader openHint() throws BadHintException {
-        return HintReader.open(directory, segment.storeId(), segment.id(), segment.length(), segment.digest());
     }
 
     /** Reads the keys from a hint in the old, unsorted format, which is still smaller than the segment. */
-    private void readUnsortedHint() throws IOException, BadHintException {
+    private void readUnsorted(SegmentHint hint, long length) throws IOException {
         if (end > SegmentHeader.LENGTH) {
             return;
         }
         HintSorter sorter = new HintSorter();
-        try (HintReader unsorted = openHint()) {
-            unsorted.read(entry -> {
-                if (!sorter.add(entry)) {
-                    addRun(sorter, segment.length());
-                    boolean unused = sorter.add(entry);
-                }
-            });
-        } catch (BadHintException e) {
+        boolean read = hint.tryRead(entry -> {
+            if (!sorter.add(entry)) {
+                addRun(sorter, length);
+                boolean unused = sorter.add(entry);
+            }
+        });
+        if (read) {
+            addRun(sorter, length);
+            end = length;
+        } else {
             runs.clear();
-            throw e;
         }
-        addRun(sorter, segment.length());
-        end = segment.length();
     }
 
     /**
-     * Abandons the hint, which a merge may have deleted, and reads the segment from now on. Returns the exception that
-     * makes the cursor restart after its last key.
+     * Reads the segment from now on, unless its hint failed only because it is being replaced. Returns the exception
+     * that makes the cursor restart after its last key.
      */
-    SegmentReplacedException hintFailed(BadHintException failure) {
-        close();
-        return new SegmentReplacedException(segment.name(), failure);
-    }
-
-    /** Closes the hint. Scans that are still using it restart. */
-    void close() {
-        hintUnusable = true;
-        SortedHint open = hint;
-        if (open != null) {
-            hint = null;
-            open.close();
+    SegmentReplacedException hintFailed(SegmentHint hint, BadHintException failure) {
+        if (hint.isReady()) {
+            failedHint = hint;
         }
+        return new SegmentReplacedException(segment.name(), failure);
     }
 
     private void read(long length, SegmentWalk walk) throws IOException {
@@ -192,10 +173,10 @@ final class SegmentKeys {
         HintSorter sorter = new HintSorter();
         try {
             for (RecordCursor record = walk.next(); record != null; record = walk.next()) {
-                if (!add(sorter, record)) {
+                if (!sorter.add(record)) {
                     addRun(sorter, record.offset());
                     end = record.offset();
-                    boolean unused = add(sorter, record);
+                    boolean unused = sorter.add(record);
                 }
             }
             addRun(sorter, length);
@@ -207,19 +188,6 @@ final class SegmentKeys {
         } finally {
             walk.close();
         }
-    }
-
-    private static boolean add(HintSorter sorter, RecordCursor record) {
-        return sorter.add(
-                record.kind(),
-                record.flags(),
-                record.sequence(),
-                record.offset(),
-                record.length(),
-                record.expiry(),
-                record.buffer(),
-                record.keyPosition(),
-                record.keyLength());
     }
 
     /** Adds a run with the latest record of each key in the sorter. */
@@ -237,7 +205,7 @@ final class SegmentKeys {
             boolean another = i == 0 || !sorter.isRepeated(i - 1);
             if (another || entry.sequence() > newest) { // merge output is not in sequence order
                 newest = entry.sequence();
-                run[another ? keys++ : keys - 1] = entry.offset();
+                run[another ? keys++ : keys - 1] = (int) entry.offset();
             }
         }
         sorter.clear();

@@ -5,7 +5,6 @@ import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.FileHandles;
 import io.stave.engine.io.ReadableFile;
-import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.range.DeadRanges.Span;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
@@ -29,15 +28,14 @@ import org.jspecify.annotations.Nullable;
  * its store knew when it was opened. It passes new ones on to the store but never receives any, because records that
  * have died since are still live in the snapshot.
  */
-public final class SortedKeys implements AutoCloseable {
+public final class SortedKeys {
 
     /**
-     * The maximum number of hints kept open; others are reopened for each block. Limited to 1/32 of the file descriptor
-     * limit, since a server needs the rest for its connections.
+     * The number of oldest segments whose hints are kept open; others are reopened for each block. Limited to 1/32 of
+     * the file descriptor limit, since a server needs the rest for its connections.
      */
     private static final long MAX_OPEN_HINTS = Math.min(256, FileHandles.limit() / 32);
 
-    private final StoreDirectory directory;
     private final Function<Segment, ReadableFile> files;
     private final Map<Long, SegmentKeys> bySegment = new ConcurrentHashMap<>();
     private final AtomicReference<@Nullable SegmentWalk> spareWalk = new AtomicReference<>();
@@ -45,8 +43,6 @@ public final class SortedKeys implements AutoCloseable {
 
     /** For a snapshot, the sorted keys of its store. */
     private final @Nullable SortedKeys store;
-
-    private volatile boolean closed;
 
     /**
      * The part of a segment to scan.
@@ -66,12 +62,12 @@ public final class SortedKeys implements AutoCloseable {
     public record View(long published, long time, List<Part> parts) {}
 
     /** {@code files} opens segments, which stay open while this object is in use. */
-    SortedKeys(StoreDirectory directory, Function<Segment, ReadableFile> files) {
-        this(directory, files, null);
+    SortedKeys(Function<Segment, ReadableFile> files) {
+        this(files, null);
     }
 
-    private SortedKeys(StoreDirectory directory, Function<Segment, ReadableFile> files, @Nullable SortedKeys store) {
-        this.directory = directory;
+    private SortedKeys(Function<Segment, ReadableFile> files, @Nullable SortedKeys store) {
+
         this.files = files;
         this.store = store;
         this.dead = new AtomicReference<>(store == null ? DeadRanges.NONE : store.dead.get());
@@ -79,7 +75,7 @@ public final class SortedKeys implements AutoCloseable {
 
     /** Creates the sorted keys for a snapshot of this store. Must be called at the snapshot's point in time. */
     public SortedKeys forSnapshot(Function<Segment, ReadableFile> snapshotFiles) {
-        return new SortedKeys(directory, snapshotFiles, this);
+        return new SortedKeys(snapshotFiles, this);
     }
 
     /**
@@ -97,22 +93,21 @@ public final class SortedKeys implements AutoCloseable {
         SegmentWalk spare = spareWalk.getAndSet(null);
         SegmentWalk walk = spare == null ? new SegmentWalk() : spare;
         try {
-            for (Part part : view.parts) {
+            for (int i = 0; i < view.parts.size(); i++) {
+                Part part = view.parts.get(i);
                 if (part.length > SegmentHeader.LENGTH && !isSkipped(part.segment, filter)) {
                     SegmentKeys keys = keysOf(part.segment);
                     if (store != null && part.segment.state() == Segment.State.ACTIVE) {
                         keys.startFrom(store.keysOfActive(part.segment), part.length, walk);
                     }
-                    keys.addTo(runs, part, walk, damaged.contains(part.segment.name()));
+                    keys.addTo(runs, part, i < MAX_OPEN_HINTS, walk, damaged.contains(part.segment.name()));
                 }
             }
         } finally {
             spareWalk.set(walk);
         }
         forgetOthers(view.parts);
-        if (closed) {
-            close(); // closed concurrently
-        }
+
         return new MergedKeys(bounds, runs, filter);
     }
 
@@ -134,11 +129,7 @@ public final class SortedKeys implements AutoCloseable {
 
     /** Drops the runs of formerly active segments, which nothing else does if only snapshots run range scans. */
     private SegmentKeys keysOfActive(Segment segment) {
-        bySegment.forEach((id, keys) -> {
-            if (keys.isOutdated()) {
-                forget(id);
-            }
-        });
+        bySegment.values().removeIf(SegmentKeys::isOutdated);
         return keysOf(segment);
     }
 
@@ -147,34 +138,19 @@ public final class SortedKeys implements AutoCloseable {
     }
 
     private SegmentKeys keysOf(Segment segment) {
-        return bySegment.computeIfAbsent(
-                segment.id(),
-                id -> new SegmentKeys(directory, segment, files.apply(segment), bySegment.size() < MAX_OPEN_HINTS));
+        return bySegment.computeIfAbsent(segment.id(), id -> new SegmentKeys(segment, files.apply(segment)));
     }
 
     /** Evicts segments that merges have replaced. They are rebuilt on demand if still needed. */
     private void forgetOthers(List<Part> parts) {
         if (bySegment.size() > parts.size()) {
             Set<Long> ids = parts.stream().map(part -> part.segment.id()).collect(Collectors.toSet());
-            for (Long id : bySegment.keySet()) {
-                if (!ids.contains(id)) {
-                    forget(id);
-                }
-            }
+            bySegment.keySet().retainAll(ids);
         }
     }
 
-    private void forget(Long id) {
-        SegmentKeys keys = bySegment.remove(id);
-        if (keys != null) {
-            keys.close();
-        }
-    }
-
-    /** Closes all files. Scans in progress will notice. */
-    @Override
-    public void close() {
-        closed = true;
-        bySegment.keySet().forEach(this::forget);
+    /** Drops the in-memory runs. */
+    public void clear() {
+        bySegment.clear();
     }
 }

@@ -136,16 +136,7 @@ final class FullRefresh {
     private List<Segment> sealedSegments() throws IOException {
         List<Segment> segments = new ArrayList<>();
         for (ListedSegment listed : sealed) {
-            segments.add(Segment.sealed(
-                            listed.storeId(),
-                            listed.id(),
-                            mappedSegments.pin(listed),
-                            listed.length(),
-                            listed.digest(),
-                            listed.minSequence(),
-                            listed.maxSequence(),
-                            listed.damaged())
-                    .with(listed.compression()));
+            segments.add(Segment.sealed(directory, listed, mappedSegments.pin(listed)));
         }
         return segments;
     }
@@ -157,6 +148,7 @@ final class FullRefresh {
             ScanResult result = log.replay(unsealed, part.mapping, part.end, load.visitor(unsealed.id()));
             unsealed.publish(part.end, Math.max(unsealed.lastPublished(), result.maxSequence()));
             segments.add(Segment.synced(
+                    directory,
                     unsealed.header().storeId(),
                     unsealed.id(),
                     part.mapping,

@@ -217,6 +217,7 @@ final class IncrementalRefresh {
         Segment segment = view.segments().get((int) step.unsealedSegment.id());
         if (segment == null) {
             segment = Segment.synced(
+                    directory,
                     manifest.storeId(),
                     step.unsealedSegment.id(),
                     step.mapping,

@@ -52,6 +52,11 @@ record ReadView(
         memory.close();
     }
 
+    /** Range scans that still use the hints restart with the current view. */
+    void closeHints() {
+        segments.all().forEach(segment -> segment.hint().close());
+    }
+
     List<Mapping> mappings() {
         return segments.all().stream().map(Segment::mapping).toList();
     }

@@ -4,15 +4,11 @@ import io.stave.CorruptionException;
 import io.stave.StoredRecord;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.format.blob.BlobReference;
-import io.stave.engine.format.hint.BadHintException;
-import io.stave.engine.format.hint.HintCursor;
-import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.MappedFile;
-import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.KeySlice;
@@ -30,7 +26,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadViewWalk implements StoredRecord {
 
-    private final StoreDirectory directory;
     private final KeyHash hash;
     private final ExpiryClock clock;
     private final ReadView view;
@@ -47,9 +42,8 @@ final class ReadViewWalk implements StoredRecord {
     private RecordCursor record;
 
     @SuppressWarnings("NullAway.Init") // set before the first record is visited
-    ReadViewWalk(
-            StoreDirectory directory, KeyHash hash, ExpiryClock clock, ReadView view, ReadPath reads, BlobFiles blobs) {
-        this.directory = directory;
+    ReadViewWalk(KeyHash hash, ExpiryClock clock, ReadView view, ReadPath reads, BlobFiles blobs) {
+
         this.reads = reads;
         this.blobs = blobs;
         this.hash = hash;
@@ -68,12 +62,7 @@ final class ReadViewWalk implements StoredRecord {
 
     /** Visits records from an offset until the end or a corrupt record. Returns the offset at which to resume. */
     private long walk(Visitor visitor, long from) throws IOException {
-        walk.open(
-                new MappedFile(segment.name(), segment.mapping()),
-                segment.storeId(),
-                segment.id(),
-                from,
-                segment.length());
+        walk.open(new MappedFile(segment.name(), segment.mapping()), segment, from, segment.length());
         try {
             for (RecordCursor next = next(); next != null; next = next()) {
                 record = next;
@@ -81,9 +70,9 @@ final class ReadViewWalk implements StoredRecord {
             }
             return segment.length();
         } catch (Damage e) {
-            long behind = recordAfter(e.found.offset());
-            visitor.damaged(e.found, behind - e.found.offset());
-            return behind;
+            long resumeAt = segment.hint().recordAfter(e.found.offset(), segment.length());
+            visitor.damaged(e.found, resumeAt - e.found.offset());
+            return resumeAt;
         } finally {
             walk.close();
         }
@@ -106,23 +95,6 @@ final class ReadViewWalk implements StoredRecord {
         } catch (CorruptionException e) {
             throw new Damage(e);
         }
-    }
-
-    /** Finds the next record after a corrupt one. Only the hint file knows where it starts. */
-    private long recordAfter(long offset) {
-        if (segment.state() == Segment.State.SEALED) {
-            try (HintReader hint =
-                    HintReader.open(directory, segment.storeId(), segment.id(), segment.length(), segment.digest())) {
-                HintCursor entry = hint.walk(offset + 1).next();
-                if (entry != null) {
-                    return entry.offset();
-                }
-            } catch (BadHintException e) {
-                // Without a hint file, skip the rest of the segment.
-                return segment.length();
-            }
-        }
-        return segment.length();
     }
 
     @Override

@@ -349,6 +349,7 @@ public final class SecondaryStore {
         view = next;
 
         halfRefreshed = false;
+        shown.closeHints();
         List<Mapping> unused = shown.mappingsWithout(next);
         reclaimer.retire(() -> {
             unused.forEach(Mapping::release);
@@ -392,7 +393,7 @@ public final class SecondaryStore {
                 throw new IOException("the last refresh did not complete; refresh again");
             }
             firstLoad.await();
-            new ReadViewWalk(directory, hash, clock, view, reads, blobFiles).walk(visitor);
+            new ReadViewWalk(hash, clock, view, reads, blobFiles).walk(visitor);
         } finally {
             refreshLock.unlock();
         }
@@ -468,6 +469,7 @@ public final class SecondaryStore {
             if (!closed) {
                 closed = true;
                 reads.close();
+                view.closeHints();
                 events.close();
                 if (reclaimer.close()) {
                     view.mappings().forEach(Mapping::release);

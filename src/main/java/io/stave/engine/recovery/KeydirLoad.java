@@ -18,6 +18,7 @@ import io.stave.engine.keydir.KeydirFactory;
 import io.stave.engine.keydir.KeydirFiller;
 import io.stave.engine.recovery.LoadingKeydir.Pending;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -53,7 +54,8 @@ public final class KeydirLoad {
     }
 
     private final StoreDirectory directory;
-    private final SealedFiles.Opener files;
+    private final SegmentVerifier.Opener files;
+    private final KeyHash hash;
     private final Settings settings;
     private final KeydirFiller<?> filler;
     private final RecordLoader<?> records;
@@ -75,12 +77,13 @@ public final class KeydirLoad {
     /** Reads hints from {@code directory} and segments through {@code files}. */
     public KeydirLoad(
             StoreDirectory directory,
-            SealedFiles.Opener files,
+            SegmentVerifier.Opener files,
             KeyHash hash,
             Settings settings,
             ProgressMeter progress) {
         this.directory = directory;
         this.files = files;
+        this.hash = hash;
         this.settings = settings;
         this.filler = settings.maker.filler();
         this.background = new BackgroundLoad(directory.path(), settings.engine.scheduler());
@@ -90,7 +93,8 @@ public final class KeydirLoad {
     }
 
     private SegmentLoader segmentLoader(ProgressMeter progress) {
-        return new SegmentLoader(directory, files, records, progress, settings.threads(), settings.maker.holdsKeys());
+        return new SegmentLoader(
+                directory, files, hash, records, progress, settings.threads(), settings.maker.holdsKeys());
     }
 
     /**
@@ -112,7 +116,7 @@ public final class KeydirLoad {
         if (!pending.isEmpty()) {
             loading = new LoadingKeydir(filler, pending, this::awaitLoaded);
             for (Pending each : pending) {
-                SealedFiles.check(files, each.segment());
+                SegmentVerifier.check(files, each.segment());
                 expectedKeys += each.hint().reader().entries();
             }
             now.removeAll(pending.stream().map(Pending::segment).collect(Collectors.toSet()));
@@ -148,9 +152,8 @@ public final class KeydirLoad {
 
     private @Nullable HintLookup usableHint(ListedSegment segment) {
         try {
-            HintLookup hint =
-                    HintLookup.open(directory, segment.storeId(), segment.id(), segment.length(), segment.digest());
-            if (settings.maker.holdsKeys() && RecordLoader.mayLackKeys(hint.reader(), segment)) {
+            HintLookup hint = HintLookup.open(directory, segment, hash);
+            if (settings.maker.holdsKeys() && SegmentLoader.mayLackKeys(hint.reader(), segment)) {
                 hint.release();
                 return null;
             }

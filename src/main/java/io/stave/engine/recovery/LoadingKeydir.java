@@ -102,7 +102,7 @@ final class LoadingKeydir implements KeyDirectory {
                     newest.offer(
                             RecordOrder.of(entry.sequence(), entry.tombstone()),
                             (int) each.segment.id(),
-                            Location.pack(entry.offset(), entry.recordLength(), flags));
+                            Location.pack((int) entry.offset(), entry.length(), flags));
                 }
             } catch (BadHintException e) {
                 awaitLoaded.accept(each);

@@ -5,11 +5,12 @@ import io.stave.FormatVersionException;
 import io.stave.StoreIOException;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintReader;
+import io.stave.engine.format.hint.HintVisitor;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordEstimate;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordVisitor;
-import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentScanner;
 import io.stave.engine.io.FileWindow;
 import io.stave.engine.io.ReadableFile;
@@ -21,14 +22,14 @@ import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.KeydirFiller;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.keydir.RecordFeed;
+import io.stave.engine.segments.SegmentHint;
 import io.stave.engine.segments.SegmentTally;
+import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.agrona.collections.Long2LongCounterMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Feeds records to a {@link KeydirFiller} during recovery, and accumulates each segment's {@link SegmentTally}. Records
@@ -38,9 +39,6 @@ public final class RecordLoader<K extends KeyDirectory> {
 
     /** Caps the key estimate for segments without a hint file, whose records may mostly be overwrites. */
     private static final long MAX_ESTIMATED_KEYS = 1 << 22;
-
-    /** Why a full-key keydir rejects a valid hint file that was written for the compact keydir. */
-    static final String MAY_LACK_KEYS = "it may lack keys that share their fingerprint with another one";
 
     private final StoreDirectory directory;
     private final KeyHash hash;
@@ -75,8 +73,7 @@ public final class RecordLoader<K extends KeyDirectory> {
                 guessed += records(segment, Long.MAX_VALUE, estimate) / 2;
                 continue;
             }
-            try (HintReader hint =
-                    HintReader.open(directory, segment.storeId(), segment.id(), segment.length(), segment.digest())) {
+            try (HintReader hint = SegmentHint.open(directory, segment)) {
                 entries += hint.entries();
             } catch (BadHintException e) {
                 guessed += records(segment, segment.length(), estimate);
@@ -117,16 +114,7 @@ public final class RecordLoader<K extends KeyDirectory> {
 
     /** Returns a visitor that loads the records of one segment. Use it only on the calling thread. */
     public RecordVisitor visitor(long segmentId) {
-        SegmentFeed offer = new SegmentFeed(segmentId);
-        return record -> offer.offer(
-                record.buffer(),
-                record.keyPosition(),
-                record.keyLength(),
-                record.sequence(),
-                record.kind(),
-                record.offset(),
-                record.length(),
-                record.expiry());
+        return new SegmentFeed(segmentId)::entry;
     }
 
     /**
@@ -135,51 +123,27 @@ public final class RecordLoader<K extends KeyDirectory> {
      * @throws CorruptionException if the segment is corrupt
      */
     void scan(ReadableFile file, ListedSegment segment) throws IOException {
-        ScanResult unused = SealedFiles.scan(worker().scanner, file, segment, visitor(segment.id()));
+        SegmentVerifier.scan(worker().scanner, file, segment, visitor(segment.id()));
     }
 
     /**
-     * Loads a sealed segment from its hint file. Returns null on success, or the reason why the file is unusable.
+     * Loads a sealed segment from its hint file.
      *
-     * @param allKeys whether the file must list every key, even if fingerprints collide
+     * @throws BadHintException if it is unusable, in which case nothing was loaded
      */
-    @Nullable
-    String loadHint(ListedSegment segment, boolean allKeys) {
-        SegmentFeed offer = new SegmentFeed(segment.id());
-        try (HintReader hint =
-                HintReader.open(directory, segment.storeId(), segment.id(), segment.length(), segment.digest())) {
-            if (allKeys && mayLackKeys(hint, segment)) {
-                return MAY_LACK_KEYS;
-            }
-            hint.read(
-                    offer.worker.window,
-                    entry -> offer.offer(
-                            entry.buffer(),
-                            entry.keyPosition(),
-                            entry.keyLength(),
-                            entry.sequence(),
-                            entry.kind(),
-                            entry.offset(),
-                            entry.recordLength(),
-                            entry.expiry()));
-            return null;
+    void load(HintReader hint, long segmentId) throws BadHintException {
+        SegmentFeed feed = new SegmentFeed(segmentId);
+        try {
+            hint.read(feed.worker.window, feed);
         } catch (BadHintException e) {
-            if (offer.offered > 0) {
+            if (feed.offered > 0) {
                 // The file was fully verified before the first entry, so it has changed since. Scanning the segment now
                 // would count records twice.
                 throw new StoreIOException(
-                        "the hint of segment " + segment.id() + " changed while it was read", new IOException(e));
+                        "the hint of segment " + segmentId + " changed while it was read", new IOException(e));
             }
-            return e.getMessage();
+            throw e;
         }
-    }
-
-    /**
-     * Whether the hint file may omit keys with colliding fingerprints. Sequences are unique, so the segment's sequence
-     * range bounds its key count.
-     */
-    static boolean mayLackKeys(HintReader hint, ListedSegment segment) {
-        return !hint.listsAllKeys(segment.maxSequence() - segment.minSequence() + 1);
     }
 
     /** Returns the keydir flags for a record that is not a tombstone. */
@@ -206,7 +170,7 @@ public final class RecordLoader<K extends KeyDirectory> {
     }
 
     /** Offers the records of one segment, on one thread. */
-    private final class SegmentFeed {
+    private final class SegmentFeed implements HintVisitor {
         private final int handle;
         private final SegmentTally tally;
         private final ThreadState worker = worker();
@@ -217,36 +181,30 @@ public final class RecordLoader<K extends KeyDirectory> {
             this.tally = tally(segmentId);
         }
 
-        void offer(
-                ByteBuffer buffer,
-                int keyPosition,
-                int keyLength,
-                long sequence,
-                int kind,
-                long offset,
-                int length,
-                long expiry) {
+        @Override
+        public void entry(KeyEntry entry) {
             checkCancelled.run();
             offered++;
-            boolean tombstone = kind == RecordFormat.TOMBSTONE;
-            long unused = (tombstone ? worker.tombstoneBytes : worker.liveBytes).getAndAdd(handle, length);
+            boolean tombstone = entry.tombstone();
+            long unused = (tombstone ? worker.tombstoneBytes : worker.liveBytes).getAndAdd(handle, entry.length());
+            long expiry = entry.expiry();
             boolean expires = expiry != RecordFormat.NO_EXPIRY;
             if (expires) {
                 tally.expires(expiry);
             }
             Fingerprint fingerprint = worker.fingerprint;
-            hash.hash(buffer, keyPosition, keyLength, fingerprint);
-            worker.key.at(buffer, keyPosition, keyLength);
+            hash.hash(entry.buffer(), entry.keyPosition(), entry.keyLength(), fingerprint);
+            worker.key.at(entry.buffer(), entry.keyPosition(), entry.keyLength());
             worker.feed.offer(
                     fingerprint.high,
                     fingerprint.low,
                     worker.key,
-                    sequence,
+                    entry.sequence(),
                     tombstone,
                     handle,
-                    (int) offset,
-                    length,
-                    locationFlags(kind, expires));
+                    (int) entry.offset(),
+                    entry.length(),
+                    locationFlags(entry.kind(), expires));
         }
     }
 }

@@ -233,18 +233,7 @@ public final class Recovery {
             if (trim) {
                 trim(directory, storeId, listed);
             }
-            try (ReadableFile file = directory.open(SegmentNames.segment(listed.id()))) {
-                segments.add(Segment.sealed(
-                                listed.storeId(),
-                                listed.id(),
-                                file.map(listed.length()),
-                                listed.length(),
-                                listed.digest(),
-                                listed.minSequence(),
-                                listed.maxSequence(),
-                                listed.damaged())
-                        .with(listed.compression()));
-            }
+            segments.add(Segment.open(directory, listed));
         }
     }
 

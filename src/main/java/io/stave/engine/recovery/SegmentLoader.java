@@ -9,9 +9,11 @@ import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.manifest.ListedSegment;
-import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.keydir.KeyHash;
+import io.stave.engine.segments.SegmentHint;
+import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -30,7 +32,8 @@ final class SegmentLoader {
     static final String THREAD = "stave-recover";
 
     private final StoreDirectory directory;
-    private final SealedFiles.Opener files;
+    private final SegmentVerifier.Opener files;
+    private final KeyHash hash;
     private final RecordLoader<?> loader;
     private final ProgressMeter progress;
     private final int threads;
@@ -49,7 +52,8 @@ final class SegmentLoader {
      */
     SegmentLoader(
             StoreDirectory directory,
-            SealedFiles.Opener files,
+            SegmentVerifier.Opener files,
+            KeyHash hash,
             RecordLoader<?> loader,
             ProgressMeter progress,
             int threads,
@@ -57,6 +61,7 @@ final class SegmentLoader {
         this.byKeys = byKeys;
         this.directory = directory;
         this.files = files;
+        this.hash = hash;
         this.loader = loader;
         this.progress = progress;
         this.threads = threads;
@@ -107,40 +112,50 @@ final class SegmentLoader {
 
     /** Loads one segment on the calling thread. */
     void load(ListedSegment segment) throws IOException {
-        SealedFiles.check(files, segment);
-        String unusable = loader.loadHint(segment, byKeys);
-        if (RecordLoader.MAY_LACK_KEYS.equals(unusable) && !verifies(segment)) {
-            unusable = loader.loadHint(segment, false); // the segment is corrupt, so this hint file is the best source
-        }
-        if (unusable == null) {
+        SegmentVerifier.check(files, segment);
+        if (loadHint(segment)) {
             fromHints.incrementAndGet();
-            if (!indexAndFilterVerify(segment)) {
-                withoutHint.add(segment);
-            }
         } else {
-            if (!RecordLoader.MAY_LACK_KEYS.equals(unusable) && hintExists(HintFile.name(segment.id()))) {
-                rejected.add(new RejectedHint(HintFile.name(segment.id()), unusable));
-            }
             withoutHint.add(segment);
             scan(segment);
         }
         progress.advance(segment.length());
     }
 
-    private boolean verifies(ListedSegment segment) throws IOException {
-        try (ReadableFile file = files.open(segment)) {
-            ScanResult unused = SealedFiles.scan(file, segment, record -> {});
-            return true;
-        } catch (CorruptionException e) {
-            return false;
+    /** Returns false if the segment must be scanned instead. */
+    private boolean loadHint(ListedSegment segment) throws IOException {
+        boolean loaded = false;
+        try (HintReader hint = SegmentHint.open(directory, segment)) {
+            // For a corrupt segment, even an incomplete hint is the best source.
+            if (!byKeys || !mayLackKeys(hint, segment) || !verifies(segment)) {
+                loader.load(hint, segment.id());
+                loaded = true;
+                hint.verifyIndexAndFilter(hash);
+            }
+        } catch (BadHintException e) {
+            String name = HintFile.name(segment.id());
+            if (loaded) {
+                withoutHint.add(segment);
+            } else if (hintExists(name)) {
+                rejected.add(new RejectedHint(name, String.valueOf(e.getMessage())));
+            }
         }
+        return loaded;
     }
 
-    private boolean indexAndFilterVerify(ListedSegment segment) {
-        try (HintReader hint =
-                HintReader.open(directory, segment.storeId(), segment.id(), segment.length(), segment.digest())) {
-            return hint.indexAndFilterVerify();
-        } catch (BadHintException e) {
+    /**
+     * Whether the hint file may omit keys with colliding fingerprints. Sequences are unique, so the segment's sequence
+     * range bounds its key count.
+     */
+    static boolean mayLackKeys(HintReader hint, ListedSegment segment) {
+        return !hint.listsAllKeys(segment.maxSequence() - segment.minSequence() + 1);
+    }
+
+    private boolean verifies(ListedSegment segment) throws IOException {
+        try (ReadableFile file = files.open(segment)) {
+            SegmentVerifier.scan(file, segment, record -> {});
+            return true;
+        } catch (CorruptionException e) {
             return false;
         }
     }

@@ -7,12 +7,13 @@ import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
-import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
-import io.stave.engine.format.segment.SegmentScanner;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.keydir.KeyHash;
+import io.stave.engine.segments.SegmentHint;
+import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
@@ -114,10 +115,12 @@ final class RepairInspection {
     }
 
     private boolean hasDamagedHint(ListedSegment segment) throws IOException {
-        try (HintReader hint =
-                HintReader.open(directory, segment.storeId(), segment.id(), segment.length(), segment.digest())) {
-            hint.read(entry -> {});
-            return !hint.indexAndFilterVerify();
+        try {
+            SegmentHint.verify(
+                    directory,
+                    segment,
+                    new KeyHash(manifest.secret().first(), manifest.secret().second()));
+            return false;
         } catch (BadHintException e) {
             return directory.exists(HintFile.name(segment.id()));
         }
@@ -132,19 +135,9 @@ final class RepairInspection {
     static void check(StoreDirectory directory, ListedSegment segment) throws IOException {
         String name = SegmentNames.segment(segment.id());
         try (ReadableFile file = directory.open(name)) {
-            SegmentHeader header = SegmentHeader.read(file, segment.storeId(), segment.id());
-            ScanResult result = new SegmentScanner().scan(file, header, segment.length(), false, record -> {});
-            if (result.end() != segment.length()) {
-                throw new CorruptionException(name, result.stoppedAt(), result.expected(), result.actual(), ADVICE);
-            }
-            if (result.digest() != segment.digest()) {
-                throw new CorruptionException(
-                        name,
-                        SegmentHeader.LENGTH,
-                        String.format("records with digest %016x", segment.digest()),
-                        String.format("records with digest %016x", result.digest()),
-                        ADVICE);
-            }
+            SegmentVerifier.scan(file, segment, record -> {});
+        } catch (CorruptionException e) {
+            throw new CorruptionException(name, e.offset(), e.expected(), e.actual(), ADVICE, e);
         }
     }
 
@@ -218,13 +211,12 @@ final class RepairInspection {
         // A lost dictionary can leave as many ranges as there are records.
         NavigableMap<Long, Long> ends = new TreeMap<>();
         lost.forEach(range -> ends.merge(range.from(), range.to(), Math::max));
-        try (HintReader hint =
-                HintReader.open(directory, segment.storeId(), segment.id(), segment.length(), segment.digest())) {
+        try (HintReader hint = SegmentHint.open(directory, segment)) {
             hint.read(entry -> {
-                Map.Entry<Long, Long> range = ends.floorEntry((long) entry.offset());
+                Map.Entry<Long, Long> range = ends.floorEntry(entry.offset());
                 if (range != null && entry.offset() < range.getValue()) {
                     records.add(new Damage.LostRecord(
-                            entry.offset(), entry.recordLength(), entry.sequence(), entry.tombstone(), entry.key()));
+                            entry.offset(), entry.length(), entry.sequence(), entry.tombstone(), entry.key()));
                 }
             });
             return List.copyOf(records);

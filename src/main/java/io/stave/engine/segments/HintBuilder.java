@@ -1,13 +1,13 @@
 package io.stave.engine.segments;
 
+import io.stave.CorruptionException;
 import io.stave.engine.common.KeydirMemory;
 import io.stave.engine.format.hint.HintBuffer;
+import io.stave.engine.format.hint.HintVisitor;
 import io.stave.engine.format.hint.HintWriter;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.RecordEstimate;
 import io.stave.engine.format.segment.RecordFormat;
-import io.stave.engine.format.segment.ScanResult;
-import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.format.segment.SegmentScanner;
 import io.stave.engine.io.ReadableFile;
@@ -21,7 +21,6 @@ import io.stave.engine.keydir.KeydirFiller;
 import io.stave.engine.keydir.RecordFeed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
@@ -99,11 +98,11 @@ public final class HintBuilder {
     }
 
     private static Source stopping(Source source, BooleanSupplier stop) {
-        return visitor -> source.show((kind, flags, sequence, offset, length, expiry, key, keyPosition, keyLength) -> {
+        return visitor -> source.replay(entry -> {
             if (stop.getAsBoolean()) {
                 throw new StoppedException();
             }
-            visitor.record(kind, flags, sequence, offset, length, expiry, key, keyPosition, keyLength);
+            visitor.entry(entry);
         });
     }
 
@@ -173,24 +172,9 @@ public final class HintBuilder {
         }
     }
 
-    /** Receives one record. */
-    private interface Visitor {
-        void record(
-                int kind,
-                int flags,
-                long sequence,
-                long offset,
-                int length,
-                long expiry,
-                ByteBuffer key,
-                int keyPosition,
-                int keyLength)
-                throws IOException;
-    }
-
     /** Replays a segment's records in file order, any number of times. */
     private interface Source {
-        void show(Visitor visitor) throws IOException;
+        void replay(HintVisitor visitor) throws IOException;
     }
 
     /** Writes a hint from a source. */
@@ -198,59 +182,21 @@ public final class HintBuilder {
         void from(Source source) throws IOException;
     }
 
-    private void from(ListedSegment sealed, long records, HintBuffer buffer, HintPass making) throws IOException {
+    private void from(ListedSegment sealed, long records, HintBuffer buffer, HintPass pass) throws IOException {
         try {
             if (buffer.holdsAll(records)) {
-                making.from(visitor -> show(buffer, visitor));
+                pass.from(buffer::read);
                 return;
             }
             try (ReadableFile file = directory.open(SegmentNames.segment(sealed.id()))) {
-                SegmentHeader header = SegmentHeader.read(file, sealed.storeId(), sealed.id());
+
                 SegmentScanner scanner = new SegmentScanner();
-                making.from(visitor -> show(scanner, file, header, sealed, visitor));
+                pass.from(visitor -> SegmentVerifier.scan(scanner, file, sealed, visitor::entry));
             }
         } catch (UncheckedIOException e) {
             throw e.getCause();
-        }
-    }
-
-    private static void show(HintBuffer buffer, Visitor visitor) throws IOException {
-        buffer.read(note -> visitor.record(
-                note.kind(),
-                note.flags(),
-                note.sequence(),
-                Integer.toUnsignedLong(note.offset()),
-                note.recordLength(),
-                note.expiry(),
-                note.buffer(),
-                note.keyPosition(),
-                note.keyLength()));
-    }
-
-    /** Scans the segment, and fails unless every record and the digest verify. */
-    private static void show(
-            SegmentScanner scanner, ReadableFile file, SegmentHeader header, ListedSegment sealed, Visitor visitor)
-            throws IOException {
-        ScanResult result = scanner.scan(
-                file,
-                header,
-                sealed.length(),
-                false,
-                record -> visitor.record(
-                        record.kind(),
-                        record.flags(),
-                        record.sequence(),
-                        record.offset(),
-                        record.length(),
-                        record.expiry(),
-                        record.buffer(),
-                        record.keyPosition(),
-                        record.keyLength()));
-        if (result.end() != sealed.length()) {
-            throw new IOException(file.name() + ": stopped at offset " + result.end() + ": " + result.reason());
-        }
-        if (result.digest() != sealed.digest()) {
-            throw new IOException(file.name() + " does not match the digest recorded when it was sealed");
+        } catch (CorruptionException e) {
+            throw new IOException(e.getMessage(), e);
         }
     }
 
@@ -268,12 +214,21 @@ public final class HintBuilder {
             RecordFeed feed = filler.feed(lost -> superseded.set(index(lost.offset)));
             Fingerprint print = new Fingerprint();
             KeySlice range = new KeySlice();
-            source.show((kind, flags, sequence, offset, length, expiry, key, keyPosition, keyLength) -> {
+            source.replay(entry -> {
                 records[0]++;
-                range.at(key, keyPosition, keyLength);
-                hash.hash(key, keyPosition, keyLength, print);
+                range.at(entry.buffer(), entry.keyPosition(), entry.keyLength());
+                hash.hash(entry.buffer(), entry.keyPosition(), entry.keyLength(), print);
                 // Tombstones are treated like any other record here, so offer them as puts.
-                feed.offer(print.high, print.low, range, sequence, false, 0, (int) offset, length, 0);
+                feed.offer(
+                        print.high,
+                        print.low,
+                        range,
+                        entry.sequence(),
+                        false,
+                        0,
+                        (int) entry.offset(),
+                        entry.length(),
+                        0);
             });
             feed.flush();
         } finally {
@@ -286,10 +241,10 @@ public final class HintBuilder {
         Fingerprint print = new Fingerprint();
         try (HintWriter writer = HintWriter.create(
                 directory, sealed.storeId(), sealed.id(), sealed.length(), sealed.digest(), byKeys != null, entries)) {
-            source.show((kind, flags, sequence, offset, length, expiry, key, keyPosition, keyLength) -> {
-                if (choice.test(offset)) {
-                    hash.hash(key, keyPosition, keyLength, print);
-                    writer.add(kind, flags, sequence, offset, length, expiry, key, keyPosition, keyLength, print.high);
+            source.replay(entry -> {
+                if (choice.test(entry.offset())) {
+                    hash.hash(entry.buffer(), entry.keyPosition(), entry.keyLength(), print);
+                    writer.add(entry, print.high);
                 }
             });
             writer.finish();

@@ -3,6 +3,7 @@ package io.stave.engine.segments;
 import io.stave.SegmentStats;
 import io.stave.StoreIOException;
 import io.stave.engine.format.compression.Dictionary;
+import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.CompressedRecords;
 import io.stave.engine.format.segment.SegmentCompression;
 import io.stave.engine.format.segment.SegmentHeader;
@@ -11,6 +12,7 @@ import io.stave.engine.format.segment.SegmentSource;
 import io.stave.engine.io.MappedFile;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -44,9 +46,10 @@ public final class Segment implements SegmentSource {
     private final long id;
     private final String name;
     private final StoreId storeId;
+    private final SegmentHint hint;
 
     private volatile Mapping mapping;
-    private volatile State state;
+    private volatile State state = State.ACTIVE;
     private volatile long length;
     private volatile long digest;
     private volatile long minSequence;
@@ -59,23 +62,23 @@ public final class Segment implements SegmentSource {
     private final AtomicLong tombstoneDebt = new AtomicLong();
     private final AtomicLong liveBytes = new AtomicLong();
     private final AtomicLong tombstoneBytes = new AtomicLong();
-    private final AtomicLong hintBytes = new AtomicLong();
+
     private final AtomicLong expiredBytes = new AtomicLong();
     private final AtomicLong earliestExpiry = new AtomicLong(NO_EXPIRY);
     private volatile boolean hasExpiries;
     private volatile long sweepNotBefore = Long.MIN_VALUE;
 
-    private Segment(StoreId storeId, long id, Mapping mapping, State state) {
+    private Segment(StoreDirectory directory, StoreId storeId, long id, Mapping mapping) {
         this.storeId = storeId;
         this.id = id;
         this.name = SegmentNames.segment(id);
         this.mapping = mapping;
-        this.state = state;
+        this.hint = new SegmentHint(directory, this);
     }
 
     /** Returns an empty active segment whose sequences will be at least {@code baseSequence}. */
-    static Segment active(StoreId storeId, long id, Mapping mapping, long baseSequence) {
-        Segment segment = new Segment(storeId, id, mapping, State.ACTIVE);
+    static Segment active(StoreDirectory directory, StoreId storeId, long id, Mapping mapping, long baseSequence) {
+        Segment segment = new Segment(directory, storeId, id, mapping);
         segment.length = SegmentHeader.LENGTH;
         segment.begin(baseSequence);
         return segment;
@@ -87,37 +90,41 @@ public final class Segment implements SegmentSource {
         maxSequence = firstSequence - 1;
     }
 
-    /** Returns a sealed segment from its MANIFEST entry. The mapping must cover {@code length} bytes. */
-    public static Segment sealed(
-            StoreId storeId,
-            long id,
-            Mapping mapping,
-            long length,
-            long digest,
-            long minSequence,
-            long maxSequence,
-            boolean damaged) {
-        Segment segment = new Segment(storeId, id, mapping, State.SEALED);
-        segment.length = length;
-        segment.digest = digest;
-        segment.minSequence = minSequence;
-        segment.maxSequence = maxSequence;
-        segment.damaged = damaged;
+    /** Returns a sealed segment from its MANIFEST entry. The mapping must cover its length. */
+    public static Segment sealed(StoreDirectory directory, ListedSegment listed, Mapping mapping) {
+        Segment segment = synced(
+                directory,
+                listed.storeId(),
+                listed.id(),
+                mapping,
+                listed.length(),
+                listed.minSequence(),
+                listed.maxSequence());
+        segment.damaged = listed.damaged();
+        segment.compression = listed.compression();
+        segment.seal(listed.digest());
         return segment;
     }
 
-    /** Sets the compression from the MANIFEST entry, before the segment is shared. Returns this segment. */
-    public Segment with(SegmentCompression listed) {
-        compression = listed;
-        return this;
+    /** Maps a sealed segment. */
+    public static Segment open(StoreDirectory directory, ListedSegment listed) throws IOException {
+        try (ReadableFile file = directory.open(SegmentNames.segment(listed.id()))) {
+            return sealed(directory, listed, file.map(listed.length()));
+        }
     }
 
     /**
      * Returns a segment that another process is appending to, whose first {@code length} bytes are synced and mapped.
      */
     public static Segment synced(
-            StoreId storeId, long id, Mapping mapping, long length, long minSequence, long maxSequence) {
-        Segment segment = new Segment(storeId, id, mapping, State.ACTIVE);
+            StoreDirectory directory,
+            StoreId storeId,
+            long id,
+            Mapping mapping,
+            long length,
+            long minSequence,
+            long maxSequence) {
+        Segment segment = new Segment(directory, storeId, id, mapping);
         segment.length = length;
         segment.minSequence = minSequence;
         segment.maxSequence = maxSequence;
@@ -146,19 +153,15 @@ public final class Segment implements SegmentSource {
         return storeId;
     }
 
-    /** The estimated size of the entries of the hint file that is yet to be written, or 0 if none is pending. */
-    public long hintBytes() {
-        return hintBytes.get();
+    public SegmentHint hint() {
+        return hint;
     }
 
-    /** Accounts for the hint entries of appended or recovered records. */
-    public void addHintBytes(long bytes) {
-        hintBytes.addAndGet(bytes);
-    }
-
-    /** Records that the hint file has been written or abandoned. */
-    public void clearPendingHint() {
-        hintBytes.set(0);
+    /** Describes the current content, to verify files against. */
+    public ListedSegment listed() {
+        // Read the state first: once it is sealed, the other fields are final.
+        ListedSegment.State now = state == State.SEALED ? ListedSegment.State.SEALED : ListedSegment.State.ACTIVE;
+        return new ListedSegment(storeId, id, now, damaged, length, digest, minSequence, maxSequence, compression);
     }
 
     public State state() {
@@ -371,7 +374,7 @@ public final class Segment implements SegmentSource {
     /** Records that the segment has been synced and the MANIFEST lists it as sealed. */
     public void seal(long sealedDigest) {
         digest = sealedDigest;
-        clearPendingHint();
+        hint.markReady();
         state = State.SEALED;
     }
 

@@ -106,7 +106,11 @@ public final class SegmentAppender implements Closeable {
             file.write(header.encode(), 0);
             file.force();
             Segment segment = Segment.active(
-                    header.storeId(), header.segmentId(), map(directory, name, length), header.baseSequence());
+                    directory,
+                    header.storeId(),
+                    header.segmentId(),
+                    map(directory, name, length),
+                    header.baseSequence());
             return new SegmentAppender(directory, file, header, segment, length, capacity, retire, background);
         } catch (IOException | RuntimeException e) {
             abandon(directory, file, e);

@@ -4,6 +4,7 @@ import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.CompressedRecords;
 import io.stave.engine.format.segment.Digest;
+import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentCompression;
@@ -36,6 +37,7 @@ public final class SegmentWriter implements Closeable {
     private final WritableFile file;
     private final Output output;
     private final Digest digest;
+    private final RecordCursor last = new RecordCursor();
     private final @Nullable Dictionary dictionary;
     private ByteBuffer buffer;
     private long written;
@@ -164,7 +166,13 @@ public final class SegmentWriter implements Closeable {
         return buffer.position();
     }
 
+    /** The record appended last, valid until the next append. */
+    public KeyEntry last() {
+        return last;
+    }
+
     private void add(int at, int length, long sequence) {
+        last.set(buffer, at, written + at, length);
         add(at, length);
         minSequence = Math.min(minSequence, sequence);
         maxSequence = Math.max(maxSequence, sequence);

@@ -1,9 +1,13 @@
 package io.stave.engine.snapshot;
 
+import io.stave.Entry;
 import io.stave.SnapshotOverflowException;
 import io.stave.StaveException;
 import io.stave.StoreIOException;
+import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.StoreLog;
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.PerThread;
 import io.stave.engine.io.ReadableFile;
@@ -188,6 +192,15 @@ final class OpenSnapshot {
                 }));
     }
 
+    /** Returns a copy of a record's key and value. */
+    Entry entry(RecordCursor record) {
+        byte[] value = record.value();
+        if (record.kind() == RecordFormat.BLOB) {
+            value = snapshots.blobs().readAll(snapshots.blobs().open(value));
+        }
+        return new Entry(record.key(), value, record.sequence(), ExpiryClock.instant(record.expiry()));
+    }
+
     /** Returns a recycled scanner, or a new one. */
     SegmentWalk takeWalk() {
         SegmentWalk spare = spareWalk.getAndSet(null);
@@ -214,7 +227,7 @@ final class OpenSnapshot {
         }
         snapshots.ended(this);
         undoLog.close();
-        keys.close();
+        keys.clear();
         open.forEach(this::close);
         spareWalk.set(null);
         return true;

@@ -7,8 +7,10 @@ import io.stave.Snapshot.Position;
 import io.stave.SnapshotClosedException;
 import io.stave.StoreIOException;
 import io.stave.ValueTooLargeException;
-import io.stave.engine.format.hint.BadHintException;
+import io.stave.engine.format.segment.KeyEntry;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.lang.ref.Reference;
 import java.util.List;
@@ -29,11 +31,10 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
     private final OpenSnapshot snapshot;
     private final Snapshots snapshots;
     private final boolean hintIsEnough;
-    private final Function<Candidate, T> shape;
+    private final Function<KeyEntry, T> shape;
     private final byte[] prefix;
     private final List<SnapshotPoint.Extent> extents;
     private final VisibilityCheck visibility;
-    private final Candidate candidate = new Candidate();
 
     /** The index of the current extent, or the number of extents at the end. */
     private int index;
@@ -42,9 +43,6 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
     private long offset = SegmentHeader.LENGTH;
 
     private @Nullable SegmentIterator candidates;
-
-    /** Whether this extent's hint has proved unusable. */
-    private boolean hintUnusable;
 
     /** The next result and its offset, once {@link #hasNext} has found it. */
     private @Nullable T found;
@@ -67,7 +65,7 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
             SnapshotHandle handle,
             Snapshots snapshots,
             boolean hintIsEnough,
-            Function<Candidate, T> shape,
+            Function<KeyEntry, T> shape,
             byte[] prefix,
             Position from) {
         this.handle = handle;
@@ -138,9 +136,8 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
             throw new IllegalStateException("no damage to skip: the previous call did not encounter any");
         }
         long from = offset;
-        offset = afterDamage != 0
-                ? afterDamage
-                : SegmentIterator.recordAfter(snapshots.directory(), extents.get(index), from);
+        SnapshotPoint.Extent extent = extents.get(index);
+        offset = afterDamage != 0 ? afterDamage : extent.segment().hint().recordAfter(from, extent.length());
         damaged = false;
         closeCandidates();
         return offset - from;
@@ -167,18 +164,17 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
         try {
             while (index < extents.size()) {
                 SnapshotPoint.Extent extent = extents.get(index);
-                if (!advance(extent)) {
+                if (candidates == null) {
+                    candidates = new SegmentIterator(snapshot, snapshots.directory(), extent, offset, hintIsEnough);
+                }
+                afterDamage = 0;
+                KeyEntry candidate = candidates.next();
+                if (candidate == null) {
                     closeCandidates();
                     index++;
                     offset = SegmentHeader.LENGTH;
-                    hintUnusable = false;
-                } else if (isIncluded(extent)) {
-                    found = shape.apply(candidate);
-                    foundAt = candidate.offset;
-                    offset = candidate.end();
+                } else if (consume(candidate, extent.segment())) {
                     return true;
-                } else {
-                    offset = candidate.end();
                 }
             }
             return false;
@@ -191,7 +187,7 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
             // The blob of one value cannot be read.
             snapshot.ensureOpen();
             damaged = true;
-            afterDamage = candidate.end();
+
             throw e;
         } catch (IOException e) {
             // The snapshot may have been closed meanwhile.
@@ -208,42 +204,32 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
         }
     }
 
-    /** Advances to the next record, or returns false at the end of the extent. */
-    private boolean advance(SnapshotPoint.Extent extent) throws IOException {
-        afterDamage = 0;
-        try {
-            SegmentIterator from = candidates;
-            if (from == null) {
-                from = open(extent);
-                candidates = from;
-            }
-            if (!from.next(candidate)) {
-                return false;
-            }
-            offset = candidate.offset;
-            return true;
-        } catch (BadHintException e) {
-            // Fall back to reading the segment.
-            snapshots.log().debug("unusable hint; reading keys from the segment", e);
-            closeCandidates();
-            hintUnusable = true;
-            return advance(extent);
+    /**
+     * Moves past a record, and returns whether it is part of the result. Records newer than the snapshot never get
+     * here.
+     */
+    private boolean consume(KeyEntry record, Segment segment) {
+        offset = record.offset();
+        long end = offset + record.length();
+        // Any damage found from here on is in a copy of this record or in its blob, so only it has to be skipped.
+        afterDamage = end;
+        boolean included = !record.tombstone()
+                && (record.expiry() == RecordFormat.NO_EXPIRY
+                        || record.expiry() > snapshot.point().time())
+                && record.hasPrefix(prefix)
+                && visibility.isLive(
+                        segment.handle(),
+                        (int) offset,
+                        record.sequence(),
+                        record.buffer(),
+                        record.keyPosition(),
+                        record.keyLength());
+        if (included) {
+            found = shape.apply(record);
+            foundAt = offset;
         }
-    }
-
-    private SegmentIterator open(SnapshotPoint.Extent extent) throws IOException, BadHintException {
-        if (hintIsEnough && !hintUnusable && SegmentIterator.onlyNewestCount(snapshot.point(), extent.segment())) {
-            return SegmentIterator.newest(snapshot, snapshots.directory(), extent, offset);
-        }
-        return SegmentIterator.records(snapshot, snapshots.directory(), extent, offset);
-    }
-
-    /** Whether the candidate is part of the result. */
-    private boolean isIncluded(SnapshotPoint.Extent extent) {
-        // Any damage that the check finds is in a copy of this record, so only this record has to be skipped.
-        afterDamage = candidate.end();
-        return candidate.visible(snapshot.point(), prefix)
-                && candidate.isLive(visibility, extent.segment().handle());
+        offset = end;
+        return included;
     }
 
     private void closeCandidates() {

@@ -5,6 +5,8 @@ import io.stave.Range;
 import io.stave.Snapshot;
 import io.stave.SnapshotClosedException;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.format.segment.KeyEntry;
+import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.range.RangeSource;
 import io.stave.engine.range.StoreRange;
 import java.lang.ref.Cleaner;
@@ -80,12 +82,12 @@ final class SnapshotHandle implements Snapshot {
 
     @Override
     public Cursor<byte[]> keys(byte[] prefix, Position from) {
-        return cursor(true, Candidate::key, prefix, from);
+        return cursor(true, KeyEntry::key, prefix, from);
     }
 
     @Override
     public Cursor<Entry> entries(byte[] prefix, Position from) {
-        return cursor(false, candidate -> candidate.entry(snapshots.blobs()), prefix, from);
+        return cursor(false, record -> snapshot.entry((RecordCursor) record), prefix, from);
     }
 
     @Override
@@ -117,7 +119,7 @@ final class SnapshotHandle implements Snapshot {
     }
 
     /** Opens a cursor that converts each record with {@code shape}. */
-    <T> Cursor<T> cursor(boolean hintIsEnough, Function<Candidate, T> shape, byte[] prefix, Position from) {
+    <T> Cursor<T> cursor(boolean hintIsEnough, Function<KeyEntry, T> shape, byte[] prefix, Position from) {
         snapshot.ensureOpen();
         return new SnapshotCursor<>(this, snapshots, hintIsEnough, shape, prefix, from);
     }

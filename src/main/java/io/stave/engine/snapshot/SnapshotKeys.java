@@ -34,7 +34,7 @@ final class SnapshotKeys implements RangeSource {
     private final OpenSnapshot snapshot;
     private final Snapshots snapshots;
     private final VisibilityCheck visibility;
-    private final Candidate candidate = new Candidate();
+
     private final Location location = new Location();
     private @Nullable SegmentWalk walk;
 
@@ -128,8 +128,7 @@ final class SnapshotKeys implements RangeSource {
             if (record == null) {
                 throw new IOException(segment.name() + " has no record at offset " + from);
             }
-            candidate.set(record);
-            return candidate.entry(snapshots.blobs());
+            return snapshot.entry(record);
         } catch (CorruptionException e) {
             throw snapshots.corruption(e);
         } catch (IOException e) {

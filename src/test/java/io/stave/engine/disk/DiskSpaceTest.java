@@ -20,6 +20,7 @@ import io.stave.engine.io.Mapping;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.TestSegments;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.LogFile;
 import io.stave.engine.support.QuietLog;
@@ -80,7 +81,7 @@ class DiskSpaceTest {
 
     private Segment sealed(long length, long live) throws IOException {
         Mapping mapping = directory.allocate(1);
-        Segment segment = Segment.sealed(LogFile.STORE, 1, mapping, length, 0, 1, 2, false);
+        Segment segment = TestSegments.sealed(LogFile.STORE, 1, mapping, length, 2);
         segment.addLive(live);
         return segment;
     }
@@ -109,8 +110,8 @@ class DiskSpaceTest {
 
     @Test
     void diskSpaceIsReservedForUnwrittenHintFiles() throws IOException {
-        Segment active = Segment.synced(LogFile.STORE, 1, directory.allocate(1), 5000, 1, 9);
-        active.addHintBytes(700);
+        Segment active = Segment.synced(new SimulatedDirectory(), LogFile.STORE, 1, directory.allocate(1), 5000, 1, 9);
+        active.hint().addPendingBytes(700);
         space = space(SEGMENT, active);
         directory.usable(merge(SEGMENT, 1) + DELETES + MARGIN + 1000);
         assertThrows(StoreFullException.class, () -> space.admit(301, 0, false));

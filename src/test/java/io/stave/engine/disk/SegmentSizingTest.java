@@ -7,6 +7,7 @@ import io.stave.engine.io.Mapping;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.TestSegments;
 import io.stave.engine.support.LogFile;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -19,7 +20,7 @@ class SegmentSizingTest {
 
     private static SegmentSizing sizing(long option, long volume, long store) {
         Mapping nothing = new SimulatedDirectory().allocate(1);
-        Segment segment = Segment.sealed(LogFile.STORE, 1, nothing, store, 0, 1, 9, false);
+        Segment segment = TestSegments.sealed(LogFile.STORE, 1, nothing, store, 9);
         return new SegmentSizing(new LiveSegments(List.of(segment)), MergePolicy.automatic(), option, volume);
     }
 
@@ -51,7 +52,7 @@ class SegmentSizingTest {
     @Test
     void logSegmentLengthQuadruplesWhenGarbageIsLow() {
         Mapping nothing = new SimulatedDirectory().allocate(1);
-        Segment segment = Segment.sealed(LogFile.STORE, 1, nothing, 1024 * MIB, 0, 1, 9, false);
+        Segment segment = TestSegments.sealed(LogFile.STORE, 1, nothing, 1024 * MIB, 9);
         LiveSegments segments = new LiveSegments(List.of(segment));
         long volume = 1000 * 1024 * MIB;
         SegmentSizing sizing = new SegmentSizing(segments, MergePolicy.automatic(), 256 * MIB, volume);

@@ -12,6 +12,7 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.SegmentAppender;
+import io.stave.engine.segments.TestSegments;
 import io.stave.engine.support.LogFile;
 import io.stave.engine.support.TestNanoClock;
 import java.io.IOException;
@@ -32,7 +33,7 @@ class WriteControllerTest {
 
     private final TestNanoClock clock = new TestNanoClock();
     private final Mapping nothing = new SimulatedDirectory().allocate(1);
-    private final Segment segment = Segment.sealed(LogFile.STORE, 1, nothing, STORE, 0, 1, 9, false);
+    private final Segment segment = TestSegments.sealed(LogFile.STORE, 1, nothing, STORE, 9);
     private final LiveSegments segments = new LiveSegments(List.of(segment));
     private final WriteController controller = new WriteController(
             segments,

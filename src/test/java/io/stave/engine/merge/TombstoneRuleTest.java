@@ -41,19 +41,11 @@ class TombstoneRuleTest {
     }
 
     private Segment segment(ListedSegment listed) {
-        return Segment.sealed(
-                LogFile.STORE,
-                listed.id(),
-                directory.allocate(1),
-                listed.length(),
-                listed.digest(),
-                listed.minSequence(),
-                listed.maxSequence(),
-                false);
+        return Segment.sealed(directory, listed, directory.allocate(1));
     }
 
     private boolean mustKeep(List<Segment> live, Set<Long> inputs, String key, long sequence) {
-        TombstoneRule rule = new TombstoneRule(directory, live, inputs);
+        TombstoneRule rule = new TombstoneRule(HASH, live, inputs);
         rule.consider(fingerprint(key), sequence);
         rule.evaluate();
         return rule.mustKeep(sequence);
@@ -142,7 +134,7 @@ class TombstoneRuleTest {
     void eachTombstoneIsEvaluatedByItsKeyAndSequence() throws IOException {
         Segment first = sealed(new LogFile(1, 1).put(1, "a", "1"));
         Segment second = sealed(new LogFile(2, 10).put(10, "b", "1"));
-        TombstoneRule rule = new TombstoneRule(directory, List.of(first, second), Set.of());
+        TombstoneRule rule = new TombstoneRule(HASH, List.of(first, second), Set.of());
         rule.consider(fingerprint("b"), 5); // only a newer segment holds "b"
         rule.consider(fingerprint("a"), 20);
         rule.consider(fingerprint("c"), 4);
@@ -156,7 +148,7 @@ class TombstoneRuleTest {
 
     @Test
     void tombstoneIsKeptUntilProvenObsolete() throws IOException {
-        TombstoneRule rule = new TombstoneRule(directory, List.of(), Set.of());
+        TombstoneRule rule = new TombstoneRule(HASH, List.of(), Set.of());
         rule.consider(fingerprint("a"), 3);
         assertTrue(rule.mustKeep(3), "the tombstone has not been evaluated yet");
         rule.evaluate();
@@ -169,7 +161,7 @@ class TombstoneRuleTest {
     @Test
     void tombstonesOverTheLimitAreKeptAndReported() throws IOException {
         Segment older = sealed(new LogFile(1, 1).put(1, "key 7", "1"));
-        TombstoneRule rule = new TombstoneRule(directory, List.of(older), Set.of(), 3000);
+        TombstoneRule rule = new TombstoneRule(HASH, List.of(older), Set.of(), 3000);
         for (int i = 0; i < 3001; i++) {
             rule.consider(fingerprint("key " + i), 10 + i);
         }
@@ -187,14 +179,14 @@ class TombstoneRuleTest {
     void bloomFilterIsReadOnceAndOnlyIfNeeded() throws IOException {
         Segment older = sealed(new LogFile(1, 1).put(1, "a", "1"));
         Segment younger = sealed(new LogFile(2, 100).put(100, "a", "1"));
-        TombstoneRule rule = new TombstoneRule(directory, List.of(older, younger), Set.of());
+        TombstoneRule rule = new TombstoneRule(HASH, List.of(older, younger), Set.of());
         for (int i = 0; i < 10; i++) {
             rule.consider(fingerprint("key " + i), 10 + i);
         }
         long before = directory.calls();
         rule.evaluate();
         long forOne = directory.calls() - before;
-        TombstoneRule of = new TombstoneRule(directory, List.of(older), Set.of());
+        TombstoneRule of = new TombstoneRule(HASH, List.of(older), Set.of());
         of.consider(fingerprint("key 1"), 10);
         before = directory.calls();
         of.evaluate();

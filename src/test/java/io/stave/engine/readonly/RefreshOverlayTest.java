@@ -103,7 +103,7 @@ class RefreshOverlayTest {
 
     private static Segment segment(int id) {
         Mapping none = null;
-        return Segment.synced(LogFile.STORE, id, none, 10_000, 1, 1);
+        return Segment.synced(new SimulatedDirectory(), LogFile.STORE, id, none, 10_000, 1, 1);
     }
 
     private String contents(ReadPath.View view) {

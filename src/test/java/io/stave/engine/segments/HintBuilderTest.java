@@ -11,6 +11,7 @@ import io.stave.engine.format.hint.HintBuffer;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.hint.KeyFilter;
+import io.stave.engine.format.hint.TestEntry;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
@@ -55,7 +56,7 @@ class HintBuilderTest {
                 String before = entries.put(
                         new String(entry.key(), StandardCharsets.UTF_8),
                         entry.sequence() + (entry.tombstone() ? " deleted" : "") + " at " + entry.offset() + ", "
-                                + entry.recordLength());
+                                + entry.length());
                 assertEquals(null, before, "two entries for one key");
             });
             assertEquals(entries.size(), hint.entries());
@@ -245,8 +246,8 @@ class HintBuilderTest {
         byte[] key = {'a'};
         for (boolean expires : new boolean[] {true, false}) {
             HintBuffer hintBuffer = new HintBuffer(directory);
-            hintBuffer.add(expires ? 1 : 2, expires ? 1 : 0, 1, 64, 22, 5, ByteBuffer.wrap(key), 0, 1);
-            hintBuffer.add(1, 0, 2, second, 22, 0, ByteBuffer.wrap(key), 0, 1);
+            hintBuffer.add(new TestEntry(expires ? 1 : 2, expires ? 1 : 0, 1, 64, 22, 5, ByteBuffer.wrap(key), 0, 1));
+            hintBuffer.add(new TestEntry(1, 0, 2, second, 22, 0, ByteBuffer.wrap(key), 0, 1));
             new HintBuilder(directory, HASH).buildOfLog(file.sealed(), 2, hintBuffer);
             assertEquals(Map.of("a", "2 at " + second + ", 22"), entries(file.sealed()), "expires: " + expires);
             directory.delete(HintFile.name(1));
@@ -266,7 +267,7 @@ class HintBuilderTest {
 
     private static void note(HintBuffer hintBuffer, int kind, long sequence, int at, int length, String key) {
         byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
-        hintBuffer.add(kind, 0, sequence, at, length, 0, ByteBuffer.wrap(bytes), 0, bytes.length);
+        hintBuffer.add(new TestEntry(kind, 0, sequence, at, length, 0, ByteBuffer.wrap(bytes), 0, bytes.length));
     }
 
     @Test

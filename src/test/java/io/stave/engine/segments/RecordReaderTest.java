@@ -30,7 +30,7 @@ class RecordReaderTest {
     private static final int AT = SegmentHeader.LENGTH + 11;
 
     private final ByteBuffer memory = ByteBuffer.allocate(128 * 1024).order(ByteOrder.LITTLE_ENDIAN);
-    private final Segment segment = Segment.sealed(STORE, ID, new HeapMapping(memory), memory.limit(), 0, 1, 1, false);
+    private final Segment segment = TestSegments.sealed(STORE, ID, new HeapMapping(memory), memory.limit(), 1);
     private final RecordReader reader = new RecordReader();
 
     private record HeapMapping(ByteBuffer buffer) implements Mapping {
@@ -296,7 +296,7 @@ class RecordReaderTest {
                 // Nothing to free.
             }
         };
-        Segment cut = Segment.sealed(STORE, ID, broken, 1000, 0, 1, 1, false);
+        Segment cut = TestSegments.sealed(STORE, ID, broken, 1000, 1);
         StoreIOException failure =
                 assertThrows(StoreIOException.class, () -> reader.value(cut, AT, 36, KEY, 0, KEY.length));
         assertTrue(failure.getMessage().contains(cut.name())

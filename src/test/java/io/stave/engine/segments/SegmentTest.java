@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.RealDirectory;
+import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.support.GateDirectory;
 import java.io.IOException;
@@ -29,7 +30,7 @@ class SegmentTest {
     @BeforeEach
     void create() throws IOException {
         directory = new GateDirectory(RealDirectory.create(path));
-        segment = Segment.active(STORE, 0xabcL, directory.allocate(4096), 100);
+        segment = Segment.active(new SimulatedDirectory(), STORE, 0xabcL, directory.allocate(4096), 100);
     }
 
     @Test

@@ -28,6 +28,7 @@ import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.TestSegments;
 import io.stave.engine.snapshot.Snapshots;
 import io.stave.engine.support.LogFile;
 import java.nio.file.Path;
@@ -65,7 +66,7 @@ class KeydirUpdaterTest {
     private final KeydirUpdater keydirUpdater = new KeydirUpdater(keydir, segments, blobs, snapshots, offset -> {});
 
     private Segment segment(long id) {
-        return Segment.sealed(LogFile.STORE, id, directory.allocate(1), 10_000, 0, 1, 9, false);
+        return TestSegments.sealed(LogFile.STORE, id, directory.allocate(1), 10_000, 9);
     }
 
     private Location find() {

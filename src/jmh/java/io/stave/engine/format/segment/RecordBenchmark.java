@@ -67,7 +67,7 @@ public class RecordBenchmark {
         directory = RealDirectory.open(path);
         Mapping mapping = directory.allocate(AT + length);
         mapping.buffer().put(0, buffer, 0, AT + length);
-        segment = Segment.synced(store, 1, mapping, AT + length, 1, 1);
+        segment = Segment.synced(directory, store, 1, mapping, AT + length, 1, 1);
     }
 
     @TearDown(Level.Trial)

@@ -19,7 +19,7 @@ public final class BadHintException extends Exception {
     private final String expected;
     private final String actual;
 
-    BadHintException(String file, String reason) {
+    public BadHintException(String file, String reason) {
         this(file, reason, null);
     }
 

@@ -1,5 +1,6 @@
 package io.stave.engine.format.hint;
 
+import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.StoreDirectory;
 import java.io.Closeable;
@@ -98,33 +99,15 @@ public final class HintBuffer implements Closeable {
         this.directory = directory;
     }
 
-    /** Adds the entry for a record. See {@link HintWriter#add} for the parameters. */
-    public void add(
-            int kind,
-            int flags,
-            long sequence,
-            long recordOffset,
-            int recordLength,
-            long expiry,
-            ByteBuffer key,
-            int keyPosition,
-            int keyLength) {
-        int kept = flags & HintFormat.EXPIRY;
-        int length = HintFormat.entryLength(kept, keyLength);
-        if (!entries.hasRoom(length)) {
-            return;
+    public void add(KeyEntry entry) {
+        int length = HintFormat.entryLength(entry.flags(), entry.keyLength());
+        if (entries.hasRoom(length)) {
+            Chunk last = entries.last;
+            HintFormat.putEntry(last.bytes, last.end, entry);
+            last.end += length;
+            onlyPermanentPuts &= !entry.hasExpiry() && !entry.tombstone();
+            count++;
         }
-        Chunk last = entries.last;
-        ByteBuffer bytes = last.bytes;
-        int at = last.end;
-        HintFormat.putEntry(bytes, at, kind, kept, sequence, (int) recordOffset, recordLength, keyLength);
-        if (kept != 0) {
-            HintFormat.putExpiry(bytes, at, expiry);
-        }
-        bytes.put(HintFormat.keyPosition(at, kept), key, keyPosition, keyLength);
-        last.end = at + length;
-        onlyPermanentPuts &= kept == 0 && kind != HintFormat.TOMBSTONE;
-        count++;
     }
 
     /** Marks the record at this offset as superseded by a later record for the same key. */

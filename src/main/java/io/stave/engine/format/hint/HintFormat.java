@@ -1,5 +1,6 @@
 package io.stave.engine.format.hint;
 
+import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.io.ChecksumMask;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.StoreId;
@@ -207,18 +208,19 @@ final class HintFormat {
         return ENTRY_HEADER_LENGTH + ((flags & EXPIRY) != 0 ? EXPIRY_LENGTH : 0) + keyLength;
     }
 
-    static void putEntry(
-            ByteBuffer block, int at, int kind, int flags, long sequence, int offset, int recordLength, int keyLength) {
-        block.putLong(at + SEQUENCE_OFFSET, sequence);
-        block.putInt(at + OFFSET_OFFSET, offset);
-        block.putInt(at + RECORD_LENGTH_OFFSET, recordLength);
+    static void putEntry(ByteBuffer block, int at, KeyEntry entry) {
+        int flags = entry.flags() & EXPIRY;
+        int keyLength = entry.keyLength();
+        block.putLong(at + SEQUENCE_OFFSET, entry.sequence());
+        block.putInt(at + OFFSET_OFFSET, (int) entry.offset());
+        block.putInt(at + RECORD_LENGTH_OFFSET, entry.length());
         block.putShort(at + KEY_LENGTH_OFFSET, (short) keyLength);
-        block.put(at + KIND_OFFSET, (byte) kind);
+        block.put(at + KIND_OFFSET, (byte) entry.kind());
         block.put(at + FLAGS_OFFSET, (byte) flags);
-    }
-
-    static void putExpiry(ByteBuffer block, int at, long expiry) {
-        block.putLong(at + ENTRY_HEADER_LENGTH, expiry);
+        if (flags != 0) {
+            block.putLong(at + ENTRY_HEADER_LENGTH, entry.expiry());
+        }
+        block.put(keyPosition(at, flags), entry.buffer(), entry.keyPosition(), keyLength);
     }
 
     static long sequence(ByteBuffer block, int at) {

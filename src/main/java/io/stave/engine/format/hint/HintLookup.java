@@ -1,10 +1,11 @@
 package io.stave.engine.format.hint;
 
+import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.MappedFile;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.io.StoreId;
+import io.stave.engine.keydir.KeyHash;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -19,34 +20,35 @@ public final class HintLookup {
 
     private final Mapping file;
     private final HintReader reader;
+    private final KeyHash hash;
 
     // Written under the monitor.
     private volatile @Nullable KeyFilter filter;
     private volatile @Nullable SortedHint blocks;
 
-    private HintLookup(Mapping file, HintReader reader) {
+    private HintLookup(Mapping file, HintReader reader, KeyHash hash) {
 
         this.file = file;
         this.reader = reader;
+        this.hash = hash;
     }
 
     /**
-     * Maps the hint of a segment and verifies its header; the parameters are those of {@link HintReader#open}.
+     * Maps the hint of a segment and verifies its header.
      *
      * @throws BadHintException if it is missing, belongs to another segment, or has an unsorted format
      */
-    public static HintLookup open(
-            StoreDirectory directory, StoreId storeId, long segmentId, long segmentLength, long segmentDigest)
+    public static HintLookup open(StoreDirectory directory, ListedSegment segment, KeyHash hash)
             throws BadHintException {
-        String name = HintFile.name(segmentId);
+        String name = HintFile.name(segment.id());
         Mapping file = map(directory, name);
         try {
-            HintReader reader =
-                    HintReader.bind(new MappedFile(name, file), storeId, segmentId, segmentLength, segmentDigest);
+            HintReader reader = HintReader.bind(
+                    new MappedFile(name, file), segment.storeId(), segment.id(), segment.length(), segment.digest());
             if (!reader.isSorted()) {
                 throw reader.bad("its entries are not sorted");
             }
-            return new HintLookup(file, reader);
+            return new HintLookup(file, reader, hash);
         } catch (BadHintException | RuntimeException | Error e) {
             file.release();
             throw e;
@@ -94,6 +96,7 @@ public final class HintLookup {
     private synchronized KeyFilter readFilter() throws BadHintException {
         KeyFilter known = filter;
         if (known == null) {
+            reader.verifySecret(hash);
             known = reader.filterIn(file.buffer());
             filter = known;
         }

@@ -9,6 +9,8 @@ import io.stave.engine.io.PerThread;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
+import io.stave.engine.keydir.Fingerprint;
+import io.stave.engine.keydir.KeyHash;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -23,6 +25,9 @@ public final class HintReader implements AutoCloseable {
 
     /** The read size for the index, which exceeds the longest fence. */
     private static final int INDEX_READ_SIZE = 2 * HintIndex.MAX_FENCE;
+
+    /** A foreign filter admits one key in 160, so it passes this many with a probability below 2^-40. */
+    private static final int SAMPLED_KEYS = 6;
 
     private static final PerThread<ByteBuffer> LOOKUP_BLOCK = new PerThread<>(() -> allocate(HintFormat.TARGET_BLOCK));
 
@@ -218,7 +223,7 @@ public final class HintReader implements AutoCloseable {
     }
 
     /** Estimates the bytes read by a full {@link #walk(long)}, which reads the file once per slice. */
-    public long walkedBytes() {
+    long walkedBytes() {
         return blocksEnd * (1 + blocksEnd / HintSorter.MAX_BYTES);
     }
 
@@ -293,7 +298,7 @@ public final class HintReader implements AutoCloseable {
     private ByteBuffer verifiedBlock(long at, int length, ByteBuffer into) throws BadHintException {
         int payload = length - HintFormat.BLOCK_HEADER_LENGTH - HintFormat.CHECKSUM_LENGTH;
         if (payload < 1 || length > HintFormat.MAX_BLOCK) {
-            throw badBlock(at, "has " + length + " bytes according to the index");
+            throw badBlock(at, "cannot have " + length + " bytes");
         }
         ByteBuffer block =
                 into.capacity() < length ? allocate(length) : into.clear().limit(length);
@@ -335,14 +340,33 @@ public final class HintReader implements AutoCloseable {
         verify("the filter", filterOffset, stored, (int) crc.getValue() ^ mask);
     }
 
-    /** Whether the index and the filter are intact. {@link #read} checks neither. */
-    public boolean indexAndFilterVerify() {
-        try {
-            HintIndex unused = index();
-            readFilter(allocate(Math.min(filterBytes, INDEX_READ_SIZE)));
-            return true;
-        } catch (BadHintException e) {
-            return false;
+    /** Verifies the parts that {@link #read} does not. */
+    public void verifyIndexAndFilter(KeyHash hash) throws BadHintException {
+        HintIndex unused = index();
+        readFilter(allocate(Math.min(filterBytes, INDEX_READ_SIZE)));
+        verifySecret(hash);
+    }
+
+    /**
+     * Verifies that the filter admits the file's first keys. One that was built with another secret, before a repair,
+     * has a valid checksum but would deny keys that the segment holds. Thread-safe.
+     */
+    public void verifySecret(KeyHash hash) throws BadHintException {
+        if (entries == 0) {
+            return;
+        }
+        int payload = HintFormat.payloadLength(read(FileHeader.LENGTH, HintFormat.BLOCK_HEADER_LENGTH), 0);
+        int length = HintFormat.BLOCK_HEADER_LENGTH + payload + HintFormat.CHECKSUM_LENGTH;
+        HintBlock block = readBlock(FileHeader.LENGTH, length, LOOKUP_BLOCK.get());
+        HintCursor entry = new HintCursor();
+        Fingerprint fingerprint = new Fingerprint();
+        for (int i = 0; i < Math.min(SAMPLED_KEYS, block.count()); i++) {
+            entry.set(block.bytes(), block.places()[i]);
+            hash.hash(entry.buffer(), entry.keyPosition(), entry.keyLength(), fingerprint);
+            long at = filterOffset + KeyFilter.block(fingerprint.high, filterBytes / KeyFilter.BLOCK_LENGTH);
+            if (!new KeyFilter(read(at, KeyFilter.BLOCK_LENGTH)).mayContain(fingerprint.high)) {
+                throw bad("its filter was not built with this store's secret");
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 package io.stave.engine.format.hint;
 
+import io.stave.engine.format.segment.KeyEntry;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
@@ -43,43 +44,13 @@ public final class HintSorter {
         return ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
     }
 
-    /**
-     * Adds an entry. See {@link HintWriter#add} for the parameters.
-     *
-     * @return false if the sorter is full and must be {@linkplain #clear cleared}
-     */
-    public boolean add(
-            int kind,
-            int flags,
-            long sequence,
-            long recordOffset,
-            int recordLength,
-            long expiry,
-            ByteBuffer key,
-            int keyPosition,
-            int keyLength) {
-        int kept = flags & HintFormat.EXPIRY;
-        int length = HintFormat.entryLength(kept, keyLength);
-        if (!reserve(length)) {
-            return false;
-        }
-        HintFormat.putEntry(entries, end, kind, kept, sequence, (int) recordOffset, recordLength, keyLength);
-        if (kept != 0) {
-            HintFormat.putExpiry(entries, end, expiry);
-        }
-        entries.put(HintFormat.keyPosition(end, kept), key, keyPosition, keyLength);
-        positions[count++] = end;
-        end += length;
-        return true;
-    }
-
     /** Adds a copy of an entry. Returns false if the sorter is full. */
-    public boolean add(HintCursor entry) {
+    public boolean add(KeyEntry entry) {
         int length = HintFormat.entryLength(entry.flags(), entry.keyLength());
         if (!reserve(length)) {
             return false;
         }
-        entries.put(end, entry.buffer(), entry.position(), length);
+        HintFormat.putEntry(entries, end, entry);
         positions[count++] = end;
         end += length;
         return true;
@@ -149,19 +120,19 @@ public final class HintSorter {
 
     /** Drops the entries for records at or after {@code offset}. Valid only before sorting. */
     void dropFrom(long offset) {
-        int kept = 0;
-        int keptEnd = 0;
+        int retained = 0;
+        int retainedEnd = 0;
         for (int i = 0; i < count; i++) {
             int place = positions[i];
             if (Integer.toUnsignedLong(HintFormat.offset(entries, place)) < offset) {
                 int length = length(i);
-                entries.put(keptEnd, entries, place, length);
-                positions[kept++] = keptEnd;
-                keptEnd += length;
+                entries.put(retainedEnd, entries, place, length);
+                positions[retained++] = retainedEnd;
+                retainedEnd += length;
             }
         }
-        count = kept;
-        end = keptEnd;
+        count = retained;
+        end = retainedEnd;
     }
 
     /** The encoded length of an entry. */

@@ -1,8 +1,9 @@
 package io.stave.engine.format.hint;
 
+import io.stave.engine.format.segment.KeyEntry;
 import java.io.IOException;
 
-/** Receives the entries of a hint file or buffer in stored order. */
+/** Receives the entries of a hint file, buffer or segment in stored order. */
 @FunctionalInterface
 public interface HintVisitor {
 
@@ -12,5 +13,5 @@ public interface HintVisitor {
      * @param entry valid, along with its buffer, only during the call
      * @throws IOException to abort the iteration
      */
-    void entry(HintCursor entry) throws IOException;
+    void entry(KeyEntry entry) throws IOException;
 }

@@ -1,13 +1,14 @@
 package io.stave.engine.format.hint;
 
 import io.stave.engine.io.FileWindow;
+import java.io.Closeable;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A pull-style iterator over hint entries in segment order. The hint file is reread in full for each slice of entries
  * that fits in a {@link HintSorter}. Not thread-safe.
  */
-public final class HintWalk {
+public final class HintWalk implements Closeable {
 
     private final HintReader hint;
     private final FileWindow window = new FileWindow();
@@ -51,7 +52,7 @@ public final class HintWalk {
         boolean loaded = false;
         try {
             hint.readOnce(window, entry -> {
-                long offset = Integer.toUnsignedLong(entry.offset());
+                long offset = entry.offset();
                 while (offset >= begin && offset < sliceEnd && !entries.add(entry)) {
                     sliceEnd = begin + (sliceEnd - begin) / 2;
                     entries.dropFrom(sliceEnd);
@@ -68,5 +69,16 @@ public final class HintWalk {
             }
         }
         entries.sortByOffset();
+    }
+
+    /** Estimates the bytes that a full iteration reads. */
+    public long cost() {
+        return hint.walkedBytes();
+    }
+
+    /** Closes the hint file. */
+    @Override
+    public void close() {
+        hint.close();
     }
 }

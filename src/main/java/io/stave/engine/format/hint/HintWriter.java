@@ -1,5 +1,6 @@
 package io.stave.engine.format.hint;
 
+import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.io.ChecksumMask;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.PieceWriter;
@@ -103,41 +104,26 @@ public final class HintWriter implements Closeable {
     /**
      * Adds the entry for one key.
      *
-     * @param kind the record's kind
-     * @param flags the record's flags, of which only the expiry flag is stored
-     * @param sequence the record's sequence
-     * @param recordOffset the record's offset in the segment
-     * @param recordLength the record's total length
-     * @param expiry in epoch milliseconds; ignored without the expiry flag
-     * @param key a buffer that holds the key, read by absolute access
-     * @param keyPosition the key's position in {@code key}
-     * @param keyLength the key's length
      * @param fingerprint 64 bits of the key's fingerprint, for the filter
      * @throws IllegalArgumentException if the segment cannot contain such a record
      */
-    public void add(
-            int kind,
-            int flags,
-            long sequence,
-            long recordOffset,
-            int recordLength,
-            long expiry,
-            ByteBuffer key,
-            int keyPosition,
-            int keyLength,
-            long fingerprint)
-            throws IOException {
-        int kept = flags & HintFormat.EXPIRY;
-        if (!HintFormat.isValid(kind, kept, sequence, recordOffset, recordLength, keyLength, segmentLength)) {
-            throw new IllegalArgumentException(
-                    "invalid entry for a segment of " + segmentLength + " bytes: kind " + kind
-                            + ", sequence " + sequence + ", " + recordLength + " bytes, key length " + keyLength
-                            + " at offset " + recordOffset);
+    public void add(KeyEntry entry, long fingerprint) throws IOException {
+        int flags = entry.flags() & HintFormat.EXPIRY;
+        if (!HintFormat.isValid(
+                entry.kind(),
+                flags,
+                entry.sequence(),
+                entry.offset(),
+                entry.length(),
+                entry.keyLength(),
+                segmentLength)) {
+            throw new IllegalArgumentException("invalid entry for a segment of " + segmentLength + " bytes: kind "
+                    + entry.kind() + ", sequence " + entry.sequence() + ", " + entry.length() + " bytes, key length "
+                    + entry.keyLength() + " at offset " + entry.offset());
         }
-        if (!sorter.add(kind, kept, sequence, recordOffset, recordLength, expiry, key, keyPosition, keyLength)) {
+        if (!sorter.add(entry)) {
             writeRun();
-            boolean unused =
-                    sorter.add(kind, kept, sequence, recordOffset, recordLength, expiry, key, keyPosition, keyLength);
+            boolean unused = sorter.add(entry);
         }
         filter.add(fingerprint);
         entries++;

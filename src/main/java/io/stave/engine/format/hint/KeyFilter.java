@@ -16,7 +16,7 @@ import java.nio.ByteOrder;
 public final class KeyFilter {
 
     private static final int WORDS = 8;
-    private static final int BLOCK_LENGTH = WORDS * 4;
+    static final int BLOCK_LENGTH = WORDS * 4;
     private static final int BITS_PER_KEY = 12;
 
     /** The maximum size, enough for 22 million keys. Beyond that the false positive rate rises. */
@@ -52,7 +52,7 @@ public final class KeyFilter {
     }
 
     void add(long fingerprint) {
-        int block = block(fingerprint);
+        int block = block(fingerprint, blocks);
         for (int i = 0; i < WORDS; i++) {
             int at = block + 4 * i;
             words.putInt(at, words.getInt(at) | bit(fingerprint, i));
@@ -61,7 +61,7 @@ public final class KeyFilter {
 
     /** Returns false if the segment definitely has no key with this fingerprint. */
     public boolean mayContain(long fingerprint) {
-        int block = block(fingerprint);
+        int block = block(fingerprint, blocks);
         for (int i = 0; i < WORDS; i++) {
             if ((words.getInt(block + 4 * i) & bit(fingerprint, i)) == 0) {
                 return false;
@@ -77,7 +77,7 @@ public final class KeyFilter {
     boolean mayContain(Probe probe) {
         ByteBuffer copy = probe.block;
         copy.putLong(0, -1).putLong(8, -1).putLong(16, -1).putLong(24, -1);
-        copy.put(0, words, block(probe.fingerprint), BLOCK_LENGTH);
+        copy.put(0, words, block(probe.fingerprint, blocks), BLOCK_LENGTH);
         // No branch per word, so that the cache misses of consecutive probes overlap.
         long missing = (probe.bits[0] & ~copy.getLong(0))
                 | (probe.bits[1] & ~copy.getLong(8))
@@ -110,7 +110,7 @@ public final class KeyFilter {
     }
 
     /** The upper 32 bits select the block, and the lower 32 the bits within it. */
-    private int block(long fingerprint) {
+    static int block(long fingerprint, long blocks) {
         return (int) (((fingerprint >>> 32) * blocks) >>> 32) * BLOCK_LENGTH;
     }
 

@@ -31,10 +31,10 @@ public final class SortedHint implements AutoCloseable {
         HintReader open() throws BadHintException;
     }
 
-    private SortedHint(Opener opener, HintIndex index, @Nullable HintReader kept) {
+    private SortedHint(Opener opener, HintIndex index, @Nullable HintReader openReader) {
         this.opener = opener;
         this.index = index;
-        this.openReader = kept;
+        this.openReader = openReader;
         this.recent = new AtomicReferenceArray<>(index.runs());
     }
 

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * A flyweight view of a verified record. The instance is reused, so it and its buffer are valid only until the visitor
  * returns.
  */
-public final class RecordCursor {
+public final class RecordCursor implements KeyEntry {
 
     private ByteBuffer buffer = ByteBuffer.allocate(0);
     private int position;
@@ -40,43 +40,37 @@ public final class RecordCursor {
         file = newFile;
     }
 
-    /** The offset of the record in its file. */
+    @Override
     public long offset() {
         return offset;
     }
 
-    /** The length of the whole record, including its header. */
+    @Override
     public int length() {
         return length;
     }
 
-    /** {@link RecordFormat#PUT}, {@link RecordFormat#TOMBSTONE} or {@link RecordFormat#BLOB}. */
+    @Override
     public int kind() {
         return kind;
     }
 
-    public boolean tombstone() {
-        return kind == RecordFormat.TOMBSTONE;
-    }
-
-    /** The flags as stored, {@link RecordFormat#CONTINUES} included. */
+    @Override
     public int flags() {
         return flags;
     }
 
+    @Override
     public long sequence() {
         return RecordFormat.sequence(buffer, position);
     }
 
-    public boolean hasExpiry() {
-        return (flags & RecordFormat.EXPIRY) != 0;
-    }
-
-    /** The expiry in epoch milliseconds, or 0 if there is none. */
+    @Override
     public long expiry() {
         return hasExpiry() ? RecordFormat.expiry(buffer, position) : 0;
     }
 
+    @Override
     public int keyLength() {
         return keyLength;
     }
@@ -102,7 +96,7 @@ public final class RecordCursor {
         return compressed() ? dictionary : null;
     }
 
-    /** The little-endian buffer that holds the record. For absolute reads by the visiting thread only. */
+    @Override
     public ByteBuffer buffer() {
         return buffer;
     }
@@ -112,7 +106,7 @@ public final class RecordCursor {
         return position;
     }
 
-    /** Where in {@link #buffer()} the key starts. */
+    @Override
     public int keyPosition() {
         return RecordFormat.keyOffset(position, flags);
     }
@@ -120,13 +114,6 @@ public final class RecordCursor {
     /** Where in {@link #buffer()} the value starts. */
     public int valuePosition() {
         return RecordFormat.valueOffset(position, flags, keyLength);
-    }
-
-    /** Returns a copy of the key. */
-    public byte[] key() {
-        byte[] key = new byte[keyLength];
-        buffer.get(keyPosition(), key);
-        return key;
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.stave.engine.format.hint;
 
+import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreId;
 import java.io.IOException;
@@ -16,13 +17,13 @@ record HintEntry(int kind, int flags, long sequence, int offset, int recordLengt
     static final long SEGMENT_LENGTH = 1L << 30;
     static final long DIGEST = 0xD16E57L;
 
-    static HintEntry of(HintCursor entry) {
+    static HintEntry of(KeyEntry entry) {
         return new HintEntry(
                 entry.kind(),
                 entry.flags(),
                 entry.sequence(),
-                entry.offset(),
-                entry.recordLength(),
+                (int) entry.offset(),
+                entry.length(),
                 entry.expiry(),
                 new String(entry.key(), StandardCharsets.ISO_8859_1));
     }
@@ -38,7 +39,9 @@ record HintEntry(int kind, int flags, long sequence, int offset, int recordLengt
     void addTo(HintWriter writer) throws IOException {
         byte[] bytes = key.getBytes(StandardCharsets.ISO_8859_1);
         ByteBuffer around = ByteBuffer.allocate(bytes.length + 10).put(5, bytes);
-        writer.add(kind, flags, sequence, offset, recordLength, expiry, around, 5, bytes.length, fingerprint());
+        writer.add(
+                new TestEntry(kind, flags, sequence, offset, recordLength, expiry, around, 5, bytes.length),
+                fingerprint());
     }
 
     static void write(SimulatedDirectory directory, List<HintEntry> entries) throws IOException {

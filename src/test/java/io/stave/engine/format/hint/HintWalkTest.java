@@ -27,7 +27,8 @@ class HintWalkTest {
         try (HintWriter writer = HintWriter.create(directory, STORE, 7, SEGMENT_LENGTH, 3, false, offsets.size())) {
             for (int offset : offsets) {
                 byte[] key = ("key " + offset).getBytes(UTF_8);
-                writer.add(1, 0, 5, offset, RECORD_LENGTH, 0, ByteBuffer.wrap(key), 0, key.length, offset);
+                writer.add(
+                        new TestEntry(1, 0, 5, offset, RECORD_LENGTH, 0, ByteBuffer.wrap(key), 0, key.length), offset);
             }
             writer.finish();
         }
@@ -53,8 +54,8 @@ class HintWalkTest {
             HintWalk walk = reader.walk(from);
             for (HintCursor entry = walk.next(); entry != null; entry = walk.next()) {
                 assertEquals("key " + entry.offset(), new String(entry.key(), UTF_8));
-                assertEquals(RECORD_LENGTH, entry.recordLength());
-                seen.add(entry.offset());
+                assertEquals(RECORD_LENGTH, entry.length());
+                seen.add((int) entry.offset());
             }
             assertNull(walk.next());
         }
@@ -94,7 +95,7 @@ class HintWalkTest {
             for (int i = 600; i > 0; i--) {
                 byte[] key = new byte[60_000];
                 ByteBuffer.wrap(key).putInt(i * 0x9E3779B9);
-                writer.add(1, 0, i, i * 100_000L, 70_000, 0, ByteBuffer.wrap(key), 0, key.length, i);
+                writer.add(new TestEntry(1, 0, i, i * 100_000L, 70_000, 0, ByteBuffer.wrap(key), 0, key.length), i);
                 offsets.add(0, i * 100_000);
             }
             writer.finish();
@@ -104,9 +105,9 @@ class HintWalkTest {
             HintWalk walk = reader.walk(0);
             for (HintCursor entry = walk.next(); entry != null; entry = walk.next()) {
                 assertEquals(
-                        entry.offset() / 100_000 * 0x9E3779B9,
+                        (int) entry.offset() / 100_000 * 0x9E3779B9,
                         ByteBuffer.wrap(entry.key()).getInt());
-                seen.add(entry.offset());
+                seen.add((int) entry.offset());
             }
         }
         assertEquals(offsets, seen);

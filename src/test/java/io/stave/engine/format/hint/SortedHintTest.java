@@ -58,7 +58,7 @@ class SortedHintTest {
             Collections.shuffle(shuffled, random);
             for (byte[] key : shuffled) {
                 long sequence = keys.get(key);
-                writer.add(1, 0, sequence, 64, 70_000, 0, ByteBuffer.wrap(key), 0, key.length, sequence);
+                writer.add(new TestEntry(1, 0, sequence, 64, 70_000, 0, ByteBuffer.wrap(key), 0, key.length), sequence);
             }
             writer.finish();
         }

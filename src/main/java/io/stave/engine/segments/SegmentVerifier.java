@@ -1,4 +1,4 @@
-package io.stave.engine.recovery;
+package io.stave.engine.segments;
 
 import io.stave.CorruptionException;
 import io.stave.engine.format.manifest.ListedSegment;
@@ -11,10 +11,10 @@ import io.stave.engine.io.ReadableFile;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 
-/** Verifies sealed segment files against their MANIFEST entries. */
-public final class SealedFiles {
+/** Verifies segment files against their MANIFEST entries. */
+public final class SegmentVerifier {
 
-    private SealedFiles() {}
+    private SegmentVerifier() {}
 
     /** Opens the file of a segment. */
     @FunctionalInterface
@@ -23,29 +23,29 @@ public final class SealedFiles {
     }
 
     /**
-     * Verifies and visits every record of a segment. The digest proves that none is missing.
+     * Verifies and visits every record of a segment. The digest of a sealed one proves that none is missing.
      *
      * @throws CorruptionException if the segment is corrupt
      */
-    public static ScanResult scan(ReadableFile file, ListedSegment segment, RecordVisitor visitor) throws IOException {
-        return scan(new SegmentScanner(), file, segment, visitor);
+    public static void scan(ReadableFile file, ListedSegment segment, RecordVisitor visitor) throws IOException {
+        scan(new SegmentScanner(), file, segment, visitor);
     }
 
-    static ScanResult scan(SegmentScanner scanner, ReadableFile file, ListedSegment segment, RecordVisitor visitor)
+    /** The same, reusing the buffer of {@code scanner}. */
+    public static void scan(SegmentScanner scanner, ReadableFile file, ListedSegment segment, RecordVisitor visitor)
             throws IOException {
         SegmentHeader header = SegmentHeader.read(file, segment.storeId(), segment.id());
         ScanResult result = scanner.scan(file, header, segment.length(), false, visitor);
         if (result.end() != segment.length()) {
             throw new CorruptionException(file.name(), result.stoppedAt(), result.expected(), result.actual());
         }
-        if (result.digest() != segment.digest()) {
+        if (segment.isSealed() && result.digest() != segment.digest()) {
             throw new CorruptionException(
                     file.name(),
                     SegmentHeader.LENGTH,
                     String.format("records with digest %016x", segment.digest()),
                     String.format("records with digest %016x", result.digest()));
         }
-        return result;
     }
 
     /** Checks that the file exists, has the right header, and is at least its sealed length. */
