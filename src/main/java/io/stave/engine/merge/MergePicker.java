@@ -44,12 +44,6 @@ final class MergePicker {
     /** Tombstones, and segments on a full disk, qualify at 1/N of the dead ratio. */
     private static final int QUARTER = 4;
 
-    /**
-     * A round has several threads if writers were throttled during the last one. It then starts 1/N below the
-     * threshold, because writers would otherwise be throttled from its beginning to its end.
-     */
-    private static final int HEAD_START_DIVISOR = 12;
-
     private static final long SMALL = 256 << 10;
     private static final int SMALL_SHARE = 64;
 
@@ -178,8 +172,7 @@ final class MergePicker {
     }
 
     private long threshold() {
-        long threshold = GarbageThreshold.forMerging(terms.policy, total, terms.minGarbage);
-        return terms.threads > 1 ? threshold - threshold / HEAD_START_DIVISOR : threshold;
+        return GarbageThreshold.forMerging(terms.policy, total, terms.minGarbage);
     }
 
     private long minGain() {

@@ -109,17 +109,6 @@ class MergePickerTest {
     }
 
     @Test
-    void roundStartsATwelfthBelowTheThresholdAfterThrottling() {
-        MergePolicy policy = NONE.deadBytes(2400);
-        Parameters throttled = new Parameters(policy, 0, LENGTH, 2, 1L << 40, DiskPressure.NONE);
-        assertTrue(next(policy, segment(1, 7000, 2200)).isEmpty());
-        assertEquals(
-                List.of(1L),
-                MergePicker.next(List.of(segment(1, 7000, 2200)), throttled).segmentIds());
-        assertTrue(MergePicker.next(List.of(segment(1, 7000, 2199)), throttled).isEmpty());
-    }
-
-    @Test
     void garbageRatioOfOneSegmentTriggersMerge() {
         Candidate[] segments = {
             segment(1, 10_000, 0), segment(2, 4968, 5032), segment(3, 10_000, 0), segment(4, 5000, 4900)
