@@ -165,7 +165,6 @@ public final class StoreComponents {
                 directory,
                 manifestEditor,
                 segments,
-                liveBlobs,
                 recovered.hash(),
                 clock,
                 reads,
@@ -176,18 +175,25 @@ public final class StoreComponents {
                 counters,
                 events,
                 mapping -> reclaimer.retire(mapping::release),
-                changeSignal,
                 settings);
         SegmentHints segmentHints = new SegmentHints(writing);
         this.sealer = new Sealer(writing, segmentHints, this::onSegmentSealed);
         this.log = new ActiveLog(writing, options.segmentLength(), segmentHints, sealer);
-        this.periodicSync = new PeriodicSync(log, this::appendSyncMarker, writing);
+        this.periodicSync = new PeriodicSync(log, this::appendSyncMarker, changeSignal, writing);
         this.snapshots = new Snapshots(
                 reading, reads, reclaimer, errorHandler, options.snapshotBytes(), recovered.nextSequence() - 1);
         this.keydirUpdater = new KeydirUpdater(keydir, segments, liveBlobs, snapshots, segmentHints::supersede);
         this.controller = new WriteController(segments, sizing, options.mergePolicy(), NanoClock.SYSTEM);
         GroupCommit groupCommit = new GroupCommit(
-                writing, log, keydirUpdater, periodicSync, controller, this::addGarbage, this::removeBlob);
+                writing,
+                log,
+                keydirUpdater,
+                periodicSync,
+                controller,
+                liveBlobs,
+                changeSignal,
+                this::addGarbage,
+                this::removeBlob);
         this.writeQueue =
                 new WriteQueue(writing, groupCommit, log.groupLimit(), options.asyncBytes(), recovered.nextSequence());
         BlobCommit blobCommit = new BlobCommit(reads, writeQueue, clock);
@@ -263,6 +269,9 @@ public final class StoreComponents {
         long latest = now + Math.min(longest, Long.MAX_VALUE - Math.max(0, now));
         return Math.max(1, Math.min(next, latest) - now);
     }
+
+    // The callbacks below close the cycles in the diagram, so they use components that are created after their callers.
+    // No constructor may call them or wake a worker: StoreOpener starts the work.
 
     private void appendSyncMarker() {
         writeQueue.atBarrier(log::appendSyncMarker);

@@ -60,12 +60,12 @@ public final class PeriodicSync {
     int checks;
 
     /** Creates the syncer. {@code appendSyncMarker} makes the write leader append a marker. */
-    public PeriodicSync(ActiveLog log, Runnable appendSyncMarker, WriteContext store) {
+    public PeriodicSync(ActiveLog log, Runnable appendSyncMarker, ChangeSignal changeSignal, WriteContext store) {
 
         this.log = log;
         this.appendSyncMarker = appendSyncMarker;
         this.errorHandler = store.errorHandler();
-        this.changeSignal = store.signal();
+        this.changeSignal = changeSignal;
         this.checksIdle = !store.settings().inline();
         this.worker = store.worker("stave-force", this::workWhenDue).precise();
     }

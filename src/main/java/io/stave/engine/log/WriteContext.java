@@ -1,7 +1,6 @@
 package io.stave.engine.log;
 
 import io.stave.engine.common.BackgroundErrorHandler;
-import io.stave.engine.common.ChangeSignal;
 import io.stave.engine.common.Counters;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.EventDispatcher;
@@ -14,7 +13,6 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.HintBuilder;
-import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
 import java.util.function.Consumer;
@@ -25,13 +23,12 @@ import java.util.function.LongSupplier;
  *
  * @param errorHandler stops the store when a failure makes writing unsafe (I8)
  * @param retire releases a replaced mapping once its readers are done
- * @param signal wakes change feed cursors
  */
 public record WriteContext(
         StoreDirectory directory,
         ManifestEditor manifestEditor,
         LiveSegments segments,
-        LiveBlobs blobs,
+
         KeyHash hash,
         ExpiryClock clock,
         ReadPath reads,
@@ -42,7 +39,7 @@ public record WriteContext(
         Counters counters,
         EventDispatcher events,
         Consumer<Mapping> retire,
-        ChangeSignal signal,
+
         EngineSettings settings) {
 
     public Worker worker(String name, LongSupplier duty) {

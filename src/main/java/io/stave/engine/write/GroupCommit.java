@@ -61,6 +61,8 @@ public final class GroupCommit {
             KeydirUpdater keydirUpdater,
             PeriodicSync periodicSync,
             WriteController controller,
+            LiveBlobs blobs,
+            ChangeSignal changeSignal,
             LongConsumer garbage,
             Consumer<BlobReference> blobRemoval) {
         this.log = log;
@@ -69,11 +71,11 @@ public final class GroupCommit {
         this.reads = store.reads();
         this.errorHandler = store.errorHandler();
         this.counters = store.counters();
-        this.changeSignal = store.signal();
+        this.changeSignal = changeSignal;
         this.periodicSync = periodicSync;
         this.controller = controller;
         this.garbage = garbage;
-        this.blobs = store.blobs();
+        this.blobs = blobs;
         this.blobRemoval = blobRemoval;
     }
 
