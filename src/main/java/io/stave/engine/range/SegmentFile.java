@@ -17,7 +17,7 @@ public final class SegmentFile implements ReadableFile {
     private final ReadPath reads;
     private final Segment segment;
     private final Replaced replaced;
-    private volatile @Nullable ReadableFile kept;
+    private volatile @Nullable ReadableFile fallback;
 
     /** Opens a segment that a merge has replaced, or throws. */
     @FunctionalInterface
@@ -43,20 +43,20 @@ public final class SegmentFile implements ReadableFile {
 
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
-        if (kept == null) {
+        if (fallback == null) {
             int read = reads.copy(segment.handle(), target, position);
             if (read >= 0) {
                 return read;
             }
         }
-        return kept().read(target, position);
+        return fallback().read(target, position);
     }
 
-    private synchronized ReadableFile kept() throws IOException {
-        ReadableFile open = kept;
+    private synchronized ReadableFile fallback() throws IOException {
+        ReadableFile open = fallback;
         if (open == null) {
             open = replaced.open(segment);
-            kept = open;
+            fallback = open;
         }
         return open;
     }

@@ -41,7 +41,7 @@ public final class ManifestEditor {
     public static final long SEGMENT_ID_BLOCK = 64;
 
     private final StoreDirectory directory;
-    private final BackgroundErrorHandler health;
+    private final BackgroundErrorHandler errorHandler;
     private final StoreId storeId;
     private final BooleanSupplier makeRoom;
     private final ChangeRetention retention;
@@ -66,13 +66,13 @@ public final class ManifestEditor {
      */
     public ManifestEditor(
             StoreDirectory directory,
-            BackgroundErrorHandler health,
+            BackgroundErrorHandler errorHandler,
             Manifest manifest,
             long nextSegmentId,
             BooleanSupplier makeRoom,
             ChangeRetention retention) {
         this.directory = directory;
-        this.health = health;
+        this.errorHandler = errorHandler;
         this.manifest = manifest;
         this.storeId = manifest.storeId();
         this.makeRoom = makeRoom;
@@ -163,7 +163,7 @@ public final class ManifestEditor {
             try {
                 raiseSequenceCeiling(sequence);
             } catch (StaveException e) {
-                if (health.failed() || left < SEQUENCE_MARGIN / 2) {
+                if (errorHandler.failed() || left < SEQUENCE_MARGIN / 2) {
                     throw e;
                 }
             }
@@ -219,12 +219,12 @@ public final class ManifestEditor {
     }
 
     private void writeMergedFile() {
-        health.check();
+        errorHandler.check();
         try {
             MergedFile.write(directory, manifest, nextSegmentId - 1);
         } catch (IOException | RuntimeException | Error e) {
             // Only a stopped store keeps the outputs of a merge that throws after its commit.
-            throw health.stop(e);
+            throw errorHandler.stop(e);
         }
     }
 
@@ -248,7 +248,7 @@ public final class ManifestEditor {
     }
 
     private synchronized void edit(UnaryOperator<Manifest> change) {
-        health.check();
+        errorHandler.check();
         Manifest next = change.apply(manifest).withKept(retention.kept());
         try {
             install(next);
@@ -256,7 +256,7 @@ public final class ManifestEditor {
             throw failed(e);
         } catch (RuntimeException | Error e) {
             // Possibly out of memory. Either MANIFEST may now be installed.
-            throw health.stop(e);
+            throw errorHandler.stop(e);
         }
         manifest = next;
         sequenceCeiling = next.sequenceCeiling();
@@ -276,6 +276,6 @@ public final class ManifestEditor {
     }
 
     private StaveException failed(IOException e) {
-        return Failures.translate("installing the MANIFEST of " + directory.path(), e, health);
+        return Failures.translate("installing the MANIFEST of " + directory.path(), e, errorHandler);
     }
 }
