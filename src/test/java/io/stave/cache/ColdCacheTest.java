@@ -6,6 +6,7 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.read.ReadOverlap;
 import io.stave.engine.support.GateDirectory;
 import java.nio.file.Path;
 import java.util.Map;
@@ -36,8 +37,7 @@ class ColdCacheTest {
             cache.put("gap", "x".repeat(10_000));
             cache.put("b", "2");
             assertEquals("1", cache.get("a"));
-            directory.assertReadsOverlap(
-                    2, () -> assertEquals(Map.of("a", "1", "b", "2"), cache.getAll(Set.of("a", "b", "absent"))));
+            ReadOverlap.assertAtLeast(2, directory, () -> assertEquals(Map.of("a", "1", "b", "2"), cache.getAll(Set.of("a", "b", "absent"))));
         }
     }
 }

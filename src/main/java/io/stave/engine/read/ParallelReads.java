@@ -15,11 +15,15 @@ final class ParallelReads {
     /** The maximum number of helpers in the process. */
     static final int MAX_HELPERS = 16;
 
-    private static final Semaphore HELPERS = new Semaphore(MAX_HELPERS);
+    static final Semaphore HELPERS = new Semaphore(MAX_HELPERS);
+
+    /** While this many of a call's helpers have yet to start, more would only wait for a processor too. */
+    private static final int MAX_STARTING = 2;
 
     private final int count;
     private final IntConsumer read;
     private final AtomicInteger next = new AtomicInteger();
+    private final AtomicInteger starting = new AtomicInteger();
     private final AtomicInteger unfinished;
     private final Semaphore finished = new Semaphore(0);
     private volatile @Nullable Throwable failure;
@@ -62,7 +66,8 @@ final class ParallelReads {
 
     /** Adds one helper before each read. Waking threads is costly, and this way a fast disk gets by with few. */
     private void recruit() {
-        if (next.get() < count && HELPERS.tryAcquire()) {
+        if (next.get() < count && starting.get() < MAX_STARTING && HELPERS.tryAcquire()) {
+            starting.incrementAndGet();
             boolean started = false;
             try {
                 started = Scheduler.SHARED.tryRun("stave-read", this::help);
@@ -75,6 +80,7 @@ final class ParallelReads {
     }
 
     private void help() {
+        starting.decrementAndGet();
         try {
             work();
         } finally {

@@ -145,13 +145,13 @@ class ReadAheadTest {
     @Test
     void batchesAndCursorsOverlapTheirReads() {
         assertGetAll(IntStream.of(0));
-        directory.assertReadsOverlap(10, () -> assertGetAll(IntStream.range(0, 10)));
-        directory.assertReadsOverlap(10, () -> store.prefetch(keys(10)));
+        ReadOverlap.assertAtLeast(10, directory, () -> assertGetAll(IntStream.range(0, 10)));
+        ReadOverlap.assertAtLeast(10, directory, () -> store.prefetch(keys(10)));
         try (Snapshot snapshot = store.snapshot()) {
             for (Range range : List.of(store.range(null, null), snapshot.range(null, null))) {
                 try (var cursor = range.entries()) {
                     assertNext(cursor, 0, 1);
-                    directory.assertReadsOverlap(4, () -> assertNext(cursor, 1, KEYS));
+                    ReadOverlap.assertAtLeast(4, directory, () -> assertNext(cursor, 1, KEYS));
                     assertFalse(cursor.hasNext());
                 }
             }
@@ -165,8 +165,7 @@ class ReadAheadTest {
         view.put("gap", "x".repeat(10_000));
         view.put("b", "2");
         assertEquals("1", view.get("a"));
-        directory.assertReadsOverlap(
-                2, () -> assertEquals(Arrays.asList("2", null, "1"), view.getAll(List.of("b", "absent", "a"))));
+        ReadOverlap.assertAtLeast(2, directory, () -> assertEquals(Arrays.asList("2", null, "1"), view.getAll(List.of("b", "absent", "a"))));
     }
 
     @Test
@@ -179,6 +178,7 @@ class ReadAheadTest {
     /** I11 and I13. */
     @Test
     void callerReadsForItselfWhileAnInterruptedCallOccupiesAllHelpers() throws Exception {
+        ReadOverlap.awaitIdleHelpers();
         Gate disk = new Gate();
         Background<Boolean> stalled = Background.run(() -> {
             Thread.currentThread().interrupt();

@@ -113,22 +113,6 @@ public final class GateDirectory implements StoreDirectory {
         });
     }
 
-    /** Runs an action, and blocks its segment reads until {@code count} of them are in flight at once. */
-    public void assertReadsOverlap(int count, Runnable action) {
-        AtomicInteger started = new AtomicInteger();
-        Rule rule = rule((act, name, position, length) -> {
-            if (act == FileOp.READ && segment(name)) {
-                started.incrementAndGet();
-                Background.await(() -> started.get() >= count);
-            }
-        });
-        action.run();
-        remove(rule);
-        if (started.get() < count) {
-            throw new AssertionError("expected " + count + " reads, got " + started);
-        }
-    }
-
     /** Releases the blocked threads and removes the gate. */
     public void open(Gate gate) {
         remove(gate.rule);

@@ -7,6 +7,7 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.read.ReadOverlap;
 import io.stave.engine.support.GateDirectory;
 import io.stave.server.service.Command;
 import io.stave.server.service.Namespace;
@@ -37,7 +38,7 @@ class ColdReplicaTest {
             replica.commit();
             assertNotNull(replica.get(key(1)));
             List<Command> gets = List.of(new Command.Get(key(0)), new Command.Get(key(9)), new Command.Get(key(2)));
-            directory.assertReadsOverlap(2, () -> {
+            ReadOverlap.assertAtLeast(2, directory, () -> {
                 List<Result> results = replica.get(new ServiceTransaction(gets, List.of(), false, null), 1)
                         .results();
                 assertEquals(
