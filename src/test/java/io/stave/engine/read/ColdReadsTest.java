@@ -208,7 +208,7 @@ class ColdReadsTest {
     void coldReaderDoesNotSlowDownTheReaderOfAHotSet() throws Exception {
         read(ColdReads.FIRST_CHECKS);
         pages.resident = false;
-        readInNewThread(false, 100);
+        readInNewThread(false, 2 * ColdReads.SAMPLE_PERIOD);
         reads.clear();
         assertResidencyChecks(0);
         assertEquals(List.of(), reads);
