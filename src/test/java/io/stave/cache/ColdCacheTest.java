@@ -37,7 +37,10 @@ class ColdCacheTest {
             cache.put("gap", "x".repeat(10_000));
             cache.put("b", "2");
             assertEquals("1", cache.get("a"));
-            ReadOverlap.assertAtLeast(2, directory, () -> assertEquals(Map.of("a", "1", "b", "2"), cache.getAll(Set.of("a", "b", "absent"))));
+            ReadOverlap.assertAtLeast(
+                    2,
+                    directory,
+                    () -> assertEquals(Map.of("a", "1", "b", "2"), cache.getAll(Set.of("a", "b", "absent"))));
         }
     }
 }

@@ -165,7 +165,10 @@ class ReadAheadTest {
         view.put("gap", "x".repeat(10_000));
         view.put("b", "2");
         assertEquals("1", view.get("a"));
-        ReadOverlap.assertAtLeast(2, directory, () -> assertEquals(Arrays.asList("2", null, "1"), view.getAll(List.of("b", "absent", "a"))));
+        ReadOverlap.assertAtLeast(
+                2,
+                directory,
+                () -> assertEquals(Arrays.asList("2", null, "1"), view.getAll(List.of("b", "absent", "a"))));
     }
 
     @Test
