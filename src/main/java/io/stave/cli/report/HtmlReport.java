@@ -153,7 +153,7 @@ final class HtmlReport {
             page.element(
                     "p",
                     "Compression with zstd, "
-                            + compression.describe(found.segments().size()) + ".");
+                            + compression.describe(found.segments().size()) + ", dictionaries included.");
         }
         page.raw("</section>\n");
     }
@@ -272,7 +272,7 @@ final class HtmlReport {
         if (spaces == null) {
             return;
         }
-        page.raw("<section class=\"card\"><h2>Largest key spaces</h2><table><thead><tr><th>key space</th><th></th>")
+        page.raw("<section class=\"card\"><h2>Largest key spaces</h2><table><thead><tr><th>name</th><th></th>")
                 .raw("<th class=\"n\">keys</th><th class=\"n\">bytes</th></tr></thead><tbody>");
         for (StoreFindings.Span space : spaces) {
             String bytes = Units.bytes(space.bytes());
