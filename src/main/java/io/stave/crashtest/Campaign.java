@@ -19,7 +19,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One run of a {@link CrashTest}. A baseline without faults finds the workload's writes and counts how often it reaches
@@ -34,14 +36,19 @@ record Campaign(Application application, CrashTest.Check check, Faults faults, l
     /** The call site of each write, and the number of hits of each rule that was counted. */
     private record Baseline(List<String> writes, Map<Rule, Integer> hits) {}
 
-    void run(String test, String selector) throws IOException, InterruptedException {
+    /**
+     * Built-in faults start only within {@code budget}; the kills after writes and the application's rules always run.
+     */
+    void run(String test, String selector, Duration budget) throws IOException, InterruptedException {
         long start = System.nanoTime();
         application.serialize(); // fails before any file is created
         Baseline baseline = baseline();
         RuleSet rules = faults.with(Faults.writeKills(baseline.writes(), selector, seed));
         List<Rule> selected = rules.select(selector);
         Report report = Report.ofApplication(test, selected, seed);
-        inject(selected.stream().map(rules::fault).toList(), baseline.hits(), report);
+        Predicate<Rule> skipped = rule -> faults.builtIn().contains(rule)
+                && budget.minusNanos(System.nanoTime() - start).isNegative();
+        inject(faults.byPriority(selected, seed).stream().map(rules::fault).toList(), baseline.hits(), skipped, report);
 
         System.out.println(report.render(Duration.ofNanos(System.nanoTime() - start)));
         List<Outcome> failures = report.failures();
@@ -88,23 +95,28 @@ record Campaign(Application application, CrashTest.Check check, Faults faults, l
                                 rule -> rule, rule -> Collections.frequency(output, Rule.HIT + rule.name()))));
     }
 
-    private void inject(List<Fault> selected, Map<Rule, Integer> hits, Report report)
+    private void inject(List<Fault> selected, Map<Rule, Integer> hits, Predicate<Rule> skipped, Report report)
             throws IOException, InterruptedException {
         // One more than there are processors, because children wait for fsyncs.
         ExecutorService pool = Executors.newFixedThreadPool(
                 Math.min(MAX_CHILDREN, Runtime.getRuntime().availableProcessors() + 1));
         try {
-            List<Future<WorkloadRunner>> children = new ArrayList<>();
+            List<Future<@Nullable WorkloadRunner>> children = new ArrayList<>();
             for (Fault fault : selected) {
-                Integer count = hits.get(fault.targets().get(0));
+                Rule target = fault.targets().get(0);
+                Integer count = hits.get(target);
                 if (count != null && count == 0) {
                     report.add(Outcome.notRun(fault, List.of()));
                 } else {
-                    children.add(pool.submit(() -> inject(fault, count == null ? 0 : count)));
+                    children.add(
+                            pool.submit(() -> skipped.test(target) ? null : inject(fault, count == null ? 0 : count)));
                 }
             }
-            for (Future<WorkloadRunner> child : children) {
+            for (Future<@Nullable WorkloadRunner> child : children) {
                 WorkloadRunner runner = child.get();
+                if (runner == null) {
+                    continue;
+                }
                 Outcome outcome = runner.outcome();
                 report.add(outcome);
                 if (outcome.passed() || report.failures().size() > Report.MAX_APPLICATION_FAILURES) {

@@ -7,12 +7,14 @@ import java.io.Serializable;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tests that an application's data stays consistent when its process is killed or its disk fails.
@@ -61,18 +63,23 @@ public final class CrashTest {
     @FunctionalInterface
     public interface Configuration extends UnaryOperator<Options>, Serializable {}
 
+    private static final Duration DEFAULT_BUDGET = Duration.ofSeconds(50);
+
     private final Workload workload;
     private final List<Path> scripts = new ArrayList<>();
     private final List<String> jvmOptions = new ArrayList<>();
     private Configuration configuration = options -> options;
     private Duration timeout = Duration.ofSeconds(30);
-    private String selector = "";
+    private @Nullable String selector;
 
     private CrashTest(Workload workload) {
         this.workload = Objects.requireNonNull(workload, "workload");
     }
 
-    /** Returns a test of the workload under all faults. */
+    /**
+     * Returns a test of the workload. Unless faults are {@linkplain #only selected}, it starts no further fault inside
+     * the store after 50 seconds, and lists those as not run.
+     */
     public static CrashTest of(Workload workload) {
         return new CrashTest(workload);
     }
@@ -106,7 +113,7 @@ public final class CrashTest {
 
     /**
      * Selects faults by name, name fragment or script, separated by commas: {@code "after write,fail.btm"}. The system
-     * property {@code byteman} overrides this.
+     * property {@code byteman} overrides this. The empty string selects all.
      */
     public CrashTest only(String faults) {
         this.selector = Objects.requireNonNull(faults, "faults");
@@ -127,10 +134,12 @@ public final class CrashTest {
     public void verify(Check check) {
         Objects.requireNonNull(check, "check");
         Application application = new Application(workload, configuration, List.copyOf(jvmOptions), timeout);
+        String selected = System.getProperty("byteman", selector);
+        Duration budget = selected == null ? DEFAULT_BUDGET : ChronoUnit.FOREVER.getDuration();
         long seed = Long.getLong("stave.crash.seed", System.nanoTime());
         try {
             new Campaign(application, check, Faults.load(scripts, application.classPath()), seed)
-                    .run(testName(), System.getProperty("byteman", selector));
+                    .run(testName(), selected == null ? "" : selected, budget);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {

@@ -61,6 +61,15 @@ record Faults(List<Rule> tracing, List<Rule> builtIn, List<Rule> custom) {
         return rules;
     }
 
+    /** Puts the built-in kills last, since an application cannot react to them, and varies their order by seed. */
+    List<Rule> byPriority(List<Rule> rules, long seed) {
+        List<Rule> kills = new ArrayList<>(rules);
+        kills.removeIf(rule -> rule.kind() != Rule.Kind.KILL || !builtIn.contains(rule));
+        Collections.shuffle(kills, new Random(seed));
+        return Stream.concat(rules.stream().filter(rule -> !kills.contains(rule)), kills.stream())
+                .toList();
+    }
+
     /** All faults, those that are easiest to diagnose first. */
     RuleSet with(List<Rule> writeKills) {
         return new RuleSet(

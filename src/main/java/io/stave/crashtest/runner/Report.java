@@ -44,7 +44,9 @@ public final class Report {
     }
 
     public boolean passed() {
-        return failures().isEmpty() && notRun().isEmpty() && outcomes.stream().anyMatch(Outcome::injected);
+        return failures().isEmpty()
+                && (!suite || notRun().isEmpty())
+                && outcomes.stream().anyMatch(Outcome::injected);
     }
 
     public void add(Outcome outcome) {
@@ -94,6 +96,9 @@ public final class Report {
                 suite ? ", " + lost(outcomes) + " lost" : "",
                 elapsed.toSeconds(),
                 seed));
+        if (!suite && !notRun().isEmpty()) {
+            text.append(notRun().size() + " rules were not run, to finish within a minute; -Dbyteman runs all\n");
+        }
         return text.toString();
     }
 
