@@ -31,7 +31,7 @@ public final class CompressionUnavailableException extends StaveException {
         }
         if (cause instanceof NoSuchMethodError) {
             return "this version of zstd-jni is too old: it lacks " + cause.getMessage() + ". Use"
-                    + " com.github.luben:zstd-jni 1.5.2-4 or later; another dependency may have brought in an older one.";
+                    + " com.github.luben:zstd-jni 1.5.2-5 or later; another dependency may have brought in an older one.";
         }
         String directory = System.getProperty("ZstdTempFolder", System.getProperty("java.io.tmpdir"));
         return "zstd-jni cannot load its native library: "

@@ -176,7 +176,7 @@ class CompressionRequirementsTest {
             }
         };
         String message = open(directory.resolve("store"), "ZSTD", loader);
-        assertTrue(message.contains("too old") && message.contains("1.5.2-4 or later"), message);
+        assertTrue(message.contains("too old") && message.contains("1.5.2-5 or later"), message);
         assertFalse(Files.exists(directory.resolve("store")));
     }
 

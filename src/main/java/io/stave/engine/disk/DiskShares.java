@@ -1,5 +1,6 @@
 package io.stave.engine.disk;
 
+import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
@@ -13,8 +14,9 @@ import java.util.List;
  * @param hints for hints that have yet to be written
  * @param hintInFlight for the hint that is being written for a sealed segment
  * @param margin for partially filled blocks and the STATS file
+ * @param library for zstd-jni, which the next open of a compressed store may have to unpack on this volume
  */
-record DiskShares(long merge, long deletes, long hints, long hintInFlight, long margin) {
+record DiskShares(long merge, long deletes, long hints, long hintInFlight, long margin, long library) {
 
     /** An extra 1/N of the merge output is reserved for its hint and for records that turn out to be longer. */
     static final int HINT_SHARE = 4;
@@ -41,6 +43,9 @@ record DiskShares(long merge, long deletes, long hints, long hintInFlight, long 
 
     private static final int SLACK_VOLUME_SHARES = 256;
 
+    /** A smaller volume is not the system disk, so zstd-jni can be unpacked elsewhere. */
+    private static final long MIN_VOLUME_FOR_LIBRARY = 64 << 20;
+
     /** Computes the shares for a store with these segments, allowing for a running merge round. */
     static DiskShares of(
             LiveSegments segments, SegmentSizing sizing, long volume, MergeSpace round, long hintInFlight) {
@@ -49,8 +54,10 @@ record DiskShares(long merge, long deletes, long hints, long hintInFlight, long 
         long deletes = Math.min(Math.max(length / DELETES_SHARE, MIN_DELETE_BYTES), maxBytes / DELETES_SHARE);
         long copies = length;
         long hints = 0;
+        boolean compressed = false;
         for (Segment segment : segments.list()) {
             copies = Math.max(copies, MergeSpace.maxBytesToCopy(segment));
+            compressed |= segment.isCompressed();
             hints += segment.hint().pendingBytes();
         }
         long merge = copies + copies / HINT_SHARE + mergeOverhead(segments, volume) + slack(volume);
@@ -59,7 +66,8 @@ record DiskShares(long merge, long deletes, long hints, long hintInFlight, long 
                 deletes,
                 hints,
                 hintInFlight,
-                Math.min(MARGIN, volume / MARGIN_VOLUME_SHARES));
+                Math.min(MARGIN, volume / MARGIN_VOLUME_SHARES),
+ compressed && volume >= MIN_VOLUME_FOR_LIBRARY ? ZstdLibrary.UNPACKED_BYTES : 0);
     }
 
     /** The space a merge needs in addition to its output and hint. */
@@ -76,12 +84,12 @@ record DiskShares(long merge, long deletes, long hints, long hintInFlight, long 
 
     /** The target length of the {@code RESERVE} file. */
     long reserve() {
-        return merge + deletes;
+        return merge + deletes + library;
     }
 
     /** The bytes that puts must leave free. */
     long floorForPuts() {
-        return merge + deletes + hints + margin;
+        return reserve() + hints + margin;
     }
 
     /**

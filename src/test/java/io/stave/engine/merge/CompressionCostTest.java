@@ -267,6 +267,21 @@ class CompressionCostTest extends CompressedStores {
     }
 
     @Test
+    void reserveCoversDeletesAfterTheNativeLibraryHasTakenItsPart() throws IOException {
+        capacity = 64 << 20;
+        createKinds(1);
+        directory = directory.afterCrash(CrashState.everything());
+        directory.truncate("RESERVE", directory.content("RESERVE").length - (1 << 20));
+        GateDirectory full = new GateDirectory(directory);
+        full.total(capacity);
+        directory.fillDisk();
+        try (Stave store = Engine.open(full, ZSTD, true)) {
+            delete(store, "key1");
+            assertContents(store);
+        }
+    }
+
+    @Test
     void decompressingLeavesRoomForDeletes() {
         createKinds(20);
         capacity = 2440 << 10; // just enough for the uncompressed values

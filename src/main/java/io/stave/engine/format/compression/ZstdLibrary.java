@@ -17,7 +17,7 @@ import java.util.zip.DataFormatException;
 public final class ZstdLibrary {
 
     /** An upper bound on the length of the native library, which occupies the disk until the process exits. */
-    public static final int UNPACKED_BYTES = 2 << 20;
+    public static final int UNPACKED_BYTES = 1280 << 10;
 
     private static final List<Path> FALLBACK_DIRECTORIES = List.of(Path.of("/dev/shm"), Path.of("/var/tmp"));
 
