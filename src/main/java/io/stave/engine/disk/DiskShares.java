@@ -67,7 +67,7 @@ record DiskShares(long merge, long deletes, long hints, long hintInFlight, long 
                 hints,
                 hintInFlight,
                 Math.min(MARGIN, volume / MARGIN_VOLUME_SHARES),
- compressed && volume >= MIN_VOLUME_FOR_LIBRARY ? ZstdLibrary.UNPACKED_BYTES : 0);
+                compressed && volume >= MIN_VOLUME_FOR_LIBRARY ? ZstdLibrary.UNPACKED_BYTES : 0);
     }
 
     /** The space a merge needs in addition to its output and hint. */
