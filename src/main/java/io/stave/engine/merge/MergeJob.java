@@ -141,10 +141,9 @@ final class MergeJob {
      * Copies the surviving records. After a failure the outputs are unusable, because tombstones may have been dropped
      * on the assumption that all inputs would be deleted.
      *
-     * @param diskIdle run by each thread that has synced its outputs and turns to their hints
      * @throws UnmergeableSegmentException if an input must be excluded
      */
-    void copy(Runnable diskIdle) throws IOException {
+    void copy() throws IOException {
         int before;
         do {
             startOver();
@@ -155,7 +154,6 @@ final class MergeJob {
             tombstones.evaluate();
             onThreads(worker -> {
                 worker.copy();
-                diskIdle.run();
                 worker.writeHints();
             });
             // Start over if another input turned out to have tombstones: hints omit superseded ones.

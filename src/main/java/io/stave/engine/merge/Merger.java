@@ -331,7 +331,7 @@ public final class Merger {
         List<Segment> copies = new ArrayList<>();
         try {
             space.round().begin(sound);
-            round.copy(threads > 1 ? this::syncLogEarly : () -> {});
+            round.copy();
             if (!round.reclaims() && !inputs.compression().converts(encoding)) {
                 markEvaluated(sound);
                 sound.forEach(input -> merged.withoutGain.add(input.id()));
@@ -355,10 +355,7 @@ public final class Merger {
         return copies;
     }
 
-    /** Shortens the commit's fsync of the log, which throttled writers would have to wait for. */
-    private void syncLogEarly() {
-        CompletableFuture<?> unused = writeback.start(log::force);
-    }
+    
 
     private MergeJob newRound(List<Segment> sound, RoundEncoding encoding, LongConsumer moved, int threads) {
         MergeContext context = new MergeContext(
