@@ -305,7 +305,7 @@ public final class Engine extends AbstractStoreReader implements Stave {
     public void sync() {
         Object jfrEvent = components.events.beginOperation();
         try {
-            components.writeQueue.force();
+            components.writeQueue.sync();
         } finally {
             components.events.ended(jfrEvent, "sync");
         }
@@ -329,23 +329,23 @@ public final class Engine extends AbstractStoreReader implements Stave {
     @Override
     public MergePlan planMerge() {
         ensureOpen();
-        return components.merger.plan(null);
+        return components.errorHandler.reporting(() -> components.merger.plan(null));
     }
 
     @Override
     public MergePlan planMerge(Collection<Long> segmentIds) {
         ensureOpen();
-        return components.merger.plan(segmentIds);
+        return components.errorHandler.reporting(() -> components.merger.plan(segmentIds));
     }
 
     @Override
     public MergeReport merge() {
-        return components.merger.merge(null);
+        return components.errorHandler.reporting(() -> components.merger.merge(null));
     }
 
     @Override
     public MergeReport merge(Collection<Long> segmentIds) {
-        return components.merger.merge(segmentIds);
+        return components.errorHandler.reporting(() -> components.merger.merge(segmentIds));
     }
 
     @Override
@@ -361,7 +361,7 @@ public final class Engine extends AbstractStoreReader implements Stave {
     private CheckpointReport checkpoint(Path path, boolean link) {
         ensureOpen();
         try (StoreDirectory target = RealDirectory.create(path)) {
-            return components.checkpoints.take(target, link);
+            return components.errorHandler.reporting(() -> components.checkpoints.take(target, link));
         } catch (IOException e) {
             throw new StoreIOException("cannot use the directory " + path + ": " + FileErrors.describe(e), e);
         }

@@ -180,8 +180,8 @@ public final class StoreComponents {
         this.sealer = new Sealer(writing, segmentHints, this::onSegmentSealed);
         this.log = new ActiveLog(writing, options.segmentLength(), segmentHints, sealer);
         this.periodicSync = new PeriodicSync(log, this::appendSyncMarker, changeSignal, writing);
-        this.snapshots = new Snapshots(
-                reading, reads, reclaimer, errorHandler, options.snapshotBytes(), recovered.nextSequence() - 1);
+        this.snapshots =
+                new Snapshots(reading, reads, reclaimer, options.snapshotBytes(), recovered.nextSequence() - 1);
         this.keydirUpdater = new KeydirUpdater(keydir, segments, liveBlobs, snapshots, segmentHints::supersede);
         this.controller = new WriteController(segments, sizing, options.mergePolicy(), NanoClock.SYSTEM);
         GroupCommit groupCommit = new GroupCommit(
@@ -220,13 +220,7 @@ public final class StoreComponents {
         this.changes = new StoreChanges.Store(
                 manifestEditor.storeId(),
                 new WriterChangeSource(
-                        reads,
-                        snapshots::published,
-                        log,
-                        writeQueue::force,
-                        manifestEditor,
-                        changeSignal,
-                        errorHandler),
+                        reads, snapshots::published, log, writeQueue::sync, manifestEditor, changeSignal, errorHandler),
                 reads,
                 reading.hash(),
                 reading.blobs(),

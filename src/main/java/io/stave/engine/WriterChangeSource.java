@@ -64,7 +64,6 @@ final class WriterChangeSource implements ChangeSource {
             manifestEditor.noteFollowed();
         } catch (StaveException e) {
             // At worst, a follower is rejected after a crash.
-            errorHandler.notReported(e);
             logger.debug("could not record change feed activity in the MANIFEST", e);
         }
     }

@@ -162,7 +162,7 @@ public final class Blobs {
         } catch (IOException e) {
             throw failed(doing, e);
         }
-        long id = manifestEditor.newFileId();
+        long id = errorHandler.reporting(manifestEditor::newFileId);
         try {
             return BlobOutput.create(directory, storeId(), id, options.blobChunkLength());
         } catch (IOException e) {
@@ -174,7 +174,11 @@ public final class Blobs {
     /** Throws unless the store is open, accepts writes, and has space for {@code bytes}. */
     void admit(long bytes) throws IOException {
         ensureOpen();
-        errorHandler.check();
+        try {
+            errorHandler.check();
+        } catch (StoreFailedException e) {
+            throw errorHandler.reported(e);
+        }
         space.checkFile(bytes);
     }
 
@@ -185,7 +189,7 @@ public final class Blobs {
     }
 
     StaveException failed(String doing, IOException e) {
-        return Failures.translate(doing + " in " + directory.path(), e, errorHandler);
+        return errorHandler.reported(Failures.translate(doing + " in " + directory.path(), e, errorHandler));
     }
 
     /**

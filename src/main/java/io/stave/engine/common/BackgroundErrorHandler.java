@@ -2,9 +2,9 @@ package io.stave.engine.common;
 
 import io.stave.StoreFailedException;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +22,8 @@ public final class BackgroundErrorHandler {
 
     private final AtomicReference<@Nullable Throwable> cause = new AtomicReference<>();
 
-    /** The number of callers that have received the failure. If none has, closing the store must report it. */
-    private final AtomicInteger reported = new AtomicInteger();
+    /** Whether the application has received the failure. If not, closing the store must report it. */
+    private volatile boolean reported;
 
     /** Creates a handler that reports nothing, for work outside a store. */
     public BackgroundErrorHandler() {
@@ -58,7 +58,6 @@ public final class BackgroundErrorHandler {
     /** Stops all writes and returns the exception to throw. Its cause is always the first failure. */
     public StoreFailedException stop(Throwable failure) {
         fail(failure);
-        reported.incrementAndGet();
         Throwable first = Objects.requireNonNull(cause.get());
         StoreFailedException stopped = new StoreFailedException(first);
         if (failure != first) {
@@ -67,18 +66,26 @@ public final class BackgroundErrorHandler {
         return stopped;
     }
 
-    /**
-     * Must be called when an exception from {@link #stop} or {@link #check} is swallowed before it reaches a caller.
-     */
-    public void notReported(Throwable met) {
-        if (met instanceof StoreFailedException) {
-            reported.decrementAndGet();
+    /** Records that an exception is being passed to the application, and returns it. */
+    public <E extends RuntimeException> E reported(E failure) {
+        if (failure instanceof StoreFailedException) {
+            reported = true;
+        }
+        return failure;
+    }
+
+    /** Runs a call whose exception reaches the application. */
+    public <T> T reporting(Supplier<T> call) {
+        try {
+            return call.get();
+        } catch (StoreFailedException e) {
+            throw reported(e);
         }
     }
 
     /** Throws if the store has stopped and no caller has received the failure. */
     public void throwIfUnreported() {
-        if (reported.get() <= 0) {
+        if (!reported) {
             check();
         }
     }
@@ -97,7 +104,6 @@ public final class BackgroundErrorHandler {
     public void check() {
         Throwable failure = cause.get();
         if (failure != null) {
-            reported.incrementAndGet();
             throw new StoreFailedException(failure);
         }
     }

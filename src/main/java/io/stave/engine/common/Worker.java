@@ -191,7 +191,6 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
             }
         } catch (Throwable e) {
             errorHandler.fail(e);
-            errorHandler.notReported(e);
         }
         return task == null ? UNTIL_WOKEN : 0;
     }

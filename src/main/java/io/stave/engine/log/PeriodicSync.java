@@ -1,7 +1,6 @@
 package io.stave.engine.log;
 
 import io.stave.StaveException;
-import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.ChangeSignal;
 import io.stave.engine.common.Worker;
 import java.util.concurrent.TimeUnit;
@@ -38,7 +37,6 @@ public final class PeriodicSync {
 
     private final ActiveLog log;
     private final Runnable appendSyncMarker;
-    private final BackgroundErrorHandler errorHandler;
     private final ChangeSignal changeSignal;
 
     /** Whether idle detection is enabled. */
@@ -64,7 +62,6 @@ public final class PeriodicSync {
 
         this.log = log;
         this.appendSyncMarker = appendSyncMarker;
-        this.errorHandler = store.errorHandler();
         this.changeSignal = changeSignal;
         this.checksIdle = !store.settings().inline();
         this.worker = store.worker("stave-force", this::workWhenDue).precise();
@@ -158,7 +155,6 @@ public final class PeriodicSync {
             appendSyncMarker.run();
         } catch (StaveException e) {
             // Either the store was closed, which seals everything, or it has stopped, which close must report.
-            errorHandler.notReported(e);
         }
     }
 

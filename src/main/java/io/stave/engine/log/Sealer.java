@@ -123,7 +123,6 @@ public final class Sealer {
             errorHandler.fail(e);
             return false;
         } catch (StaveException e) {
-            errorHandler.notReported(e);
             if (errorHandler.failed()) {
                 return false;
             }

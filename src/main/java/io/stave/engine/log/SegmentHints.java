@@ -195,7 +195,7 @@ public final class SegmentHints {
         try {
             attempt(() -> build(next));
         } catch (StaveException e) {
-            errorHandler.notReported(e);
+            // The store has stopped, which the next write or the close reports.
         } finally {
             next.segment().hint().markReady();
         }

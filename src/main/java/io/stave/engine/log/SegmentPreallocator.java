@@ -136,16 +136,13 @@ final class SegmentPreallocator {
         try {
             return create(predecessor, baseSequence, capacity);
         } catch (IOException e) {
-            failedAhead(Failures.translate("creating a segment", e, errorHandler));
+            logger.debug(
+                    "could not preallocate the next segment",
+                    Failures.translate("creating a segment", e, errorHandler));
         } catch (StaveException e) {
-            failedAhead(e);
+            logger.debug("could not preallocate the next segment", e);
         }
         return null;
-    }
-
-    private void failedAhead(StaveException e) {
-        errorHandler.notReported(e);
-        logger.debug("could not preallocate the next segment", e);
     }
 
     /**

@@ -272,7 +272,6 @@ public final class BackgroundMerge {
         } catch (StoreClosedException e) {
             return Worker.UNTIL_WOKEN;
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
-            errorHandler.notReported(e);
             if (e instanceof OutOfMemoryError && lastThreads > 1) {
                 // Each thread needs a multiple of the longest value in memory. Use a single thread from now on.
                 maxThreads = 1;

@@ -161,15 +161,7 @@ final class MergeJob {
     }
 
     private void onThreads(Parallel.Task<MergeWorker> task) throws IOException {
-        try {
-            Parallel.forEach(THREAD, workers, threads, worker -> run(worker, task));
-        } catch (IOException | RuntimeException | Error e) {
-            // The other threads' failures never reach a caller.
-            for (Throwable other : e.getSuppressed()) {
-                context.store().errorHandler().notReported(other);
-            }
-            throw e;
-        }
+        Parallel.forEach(THREAD, workers, threads, worker -> run(worker, task));
     }
 
     private void run(MergeWorker worker, Parallel.Task<MergeWorker> task) throws IOException {

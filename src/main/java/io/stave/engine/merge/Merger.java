@@ -35,7 +35,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
@@ -354,8 +353,6 @@ public final class Merger {
         finish(round, sound, copies, merged);
         return copies;
     }
-
-    
 
     private MergeJob newRound(List<Segment> sound, RoundEncoding encoding, LongConsumer moved, int threads) {
         MergeContext context = new MergeContext(

@@ -41,7 +41,6 @@ final class Writeback {
                 sync.run();
             } catch (Throwable e) {
                 errorHandler.fail(e);
-                errorHandler.notReported(e);
             } finally {
                 boolean unused = ended.complete(null);
             }

@@ -5,7 +5,6 @@ import io.stave.Snapshot;
 import io.stave.Stats;
 import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
-import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeydirMemory;
@@ -62,7 +61,6 @@ public final class Snapshots {
     private final EventDispatcher events;
     private final StoreLog logger;
     private final BlobFiles blobs;
-    private final BackgroundErrorHandler errorHandler;
 
     private volatile long published;
     private volatile List<OpenSnapshot> open = List.of();
@@ -88,13 +86,7 @@ public final class Snapshots {
      * @param limit the memory limit per snapshot, in bytes
      * @param published the highest sequence found by recovery
      */
-    public Snapshots(
-            ReadContext store,
-            ReadPath reads,
-            Reclaimer reclaimer,
-            BackgroundErrorHandler errorHandler,
-            long limit,
-            long published) {
+    public Snapshots(ReadContext store, ReadPath reads, Reclaimer reclaimer, long limit, long published) {
         this.directory = store.directory();
         this.segments = store.segments();
         this.keydir = store.keydir();
@@ -105,7 +97,6 @@ public final class Snapshots {
         this.blobs = store.blobs();
         this.reads = reads;
         this.reclaimer = reclaimer;
-        this.errorHandler = errorHandler;
         this.limit = limit;
         this.published = published;
         this.logger = new StoreLog(directory.path());
@@ -130,7 +121,6 @@ public final class Snapshots {
         try {
             barrier.atBarrier(capture);
         } catch (StoreFailedException e) {
-            errorHandler.notReported(e);
             if (taken.get() == null) {
                 barrier.atRest(capture);
             }

@@ -104,6 +104,14 @@ public final class WriteQueue implements Barrier {
      * or there was nothing to write.
      */
     public long write(WriteRequest request) {
+        try {
+            return commit(request);
+        } catch (StoreFailedException e) {
+            throw errorHandler.reported(e);
+        }
+    }
+
+    private long commit(WriteRequest request) {
         boolean retried = false;
         while (true) {
             prepare(request);
@@ -202,14 +210,19 @@ public final class WriteQueue implements Barrier {
         forceThen(() -> {});
     }
 
+    /** Like {@link #force}, on behalf of the application. */
+    public void sync() {
+        write(WriteRequest.barrier(Durability.SYNC, () -> {}));
+    }
+
     /** Fsyncs the log, then runs {@code task} like {@link #atBarrier}. */
     public void forceThen(Runnable task) {
-        write(WriteRequest.barrier(Durability.SYNC, task));
+        commit(WriteRequest.barrier(Durability.SYNC, task));
     }
 
     @Override
     public void atBarrier(Runnable task) {
-        write(WriteRequest.barrier(Durability.OS, task));
+        commit(WriteRequest.barrier(Durability.OS, task));
     }
 
     @Override
@@ -318,8 +331,12 @@ public final class WriteQueue implements Barrier {
     }
 
     private void awaitAsyncRoom(WriteRequest request, Overflow overflow) {
-        ensureRoom(request);
-        async.await(request.bytes(), overflow);
+        try {
+            ensureRoom(request);
+            async.await(request.bytes(), overflow);
+        } catch (StoreFailedException e) {
+            throw errorHandler.reported(e);
+        }
     }
 
     private void ensureOpen() {
@@ -458,6 +475,9 @@ public final class WriteQueue implements Barrier {
             async.release(writes);
         } finally {
             lock.unlock();
+        }
+        if (failure != null) {
+            errorHandler.reported(failure);
         }
         writes.forEach(write -> write.complete(failure));
     }

@@ -60,7 +60,6 @@ class KeydirUpdaterTest {
             store,
             new ReadPath(store, new Counters(), new ReadLatency()),
             new Reclaimer(epoch, new BackgroundErrorHandler(), EngineSettings.INLINE),
-            new BackgroundErrorHandler(),
             1 << 20,
             0);
     private final KeydirUpdater keydirUpdater = new KeydirUpdater(keydir, segments, blobs, snapshots, offset -> {});
