@@ -56,6 +56,7 @@ import io.stave.engine.write.KeydirUpdater;
 import io.stave.engine.write.WriteQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Creates and wires the components of an open store. {@link StoreOpener} builds an instance, and {@link StoreCloser}
@@ -109,6 +110,7 @@ public final class StoreComponents {
     final BackgroundMerge backgroundMerge;
     final PeriodicSync periodicSync;
     private final Counters counters = new Counters();
+    private final AtomicLong sealsAndSweeps = new AtomicLong();
     final ChangeSignal changeSignal = new ChangeSignal();
     final StoreChanges.Store changes;
     private final StatsReport report;
@@ -228,7 +230,8 @@ public final class StoreComponents {
                 events);
         this.report = new StatsReport(counters, load::report);
         this.healthReport = new HealthReport(directory.path(), errorHandler, space, segments);
-        this.statsFile = new StatsFile(directory, () -> load.isComplete() ? stats() : null, space::roomForOptionalFile);
+        this.statsFile = new StatsFile(
+                directory, () -> load.isComplete() ? stats() : null, this::activity, space::roomForOptionalFile);
         this.housekeeping = writing.worker("stave-stats", new Housekeeping(directory, statsFile, errorHandler)::run);
     }
 
@@ -246,6 +249,7 @@ public final class StoreComponents {
     private long sweep() {
         load.await(); // this also holds back merges, since the merge thread sweeps before it plans
         long next = sweeper.sweep();
+        sealsAndSweeps.incrementAndGet();
         if (liveBlobs.anyUnreferenced() && !errorHandler.failed()) {
             // Blobs have expired. The write leader deletes their files after an fsync.
             writeQueue.force();
@@ -273,6 +277,7 @@ public final class StoreComponents {
 
     /** Called by the sealer after each segment. */
     private void onSegmentSealed() {
+        sealsAndSweeps.incrementAndGet();
         if (!merger.running()) {
             space.refill();
         }
@@ -295,6 +300,16 @@ public final class StoreComponents {
         if (keydirUpdater.takeFirstExpires()) {
             backgroundMerge.wakeToSweep();
         }
+    }
+
+    /** Changes with every read, write, seal and sweep, and continuously during a merge or snapshot. */
+    private long activity() {
+        long events = counters.hits.sum()
+                + counters.misses.sum()
+                + counters.bytesWritten.get()
+                + counters.merges.get()
+                + sealsAndSweeps.get();
+        return merger.running() || snapshots.anyOpen() ? System.nanoTime() : events;
     }
 
     public Stats stats() {

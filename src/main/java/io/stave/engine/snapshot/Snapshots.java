@@ -329,6 +329,10 @@ public final class Snapshots {
                 now.stream().mapToLong(snapshot -> snapshot.undoLog().bytes()).sum());
     }
 
+    public boolean anyOpen() {
+        return !open.isEmpty();
+    }
+
     /** The total length of the segments kept only for snapshots and pins. */
     public synchronized long pinnedBytes() {
         return pins.values().stream().mapToLong(pin -> pin.segment.length()).sum();

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,26 +28,37 @@ public final class StatsFile {
     /** Writing uses at most 1/N of a thread's time, so a store with very many segments updates the file less often. */
     private static final long SHARE = 50;
 
+    /**
+     * Without activity, only every Nth update collects the statistics, which would dominate an idle store's CPU use.
+     */
+    private static final int IDLE_UPDATES = 10;
+
     private final StoreDirectory directory;
     private final StoreLog logger;
 
     private final Supplier<@Nullable Stats> stats;
+    private final LongSupplier activity;
     private final LongPredicate room;
 
     private long due = System.nanoTime();
+    private long lastActivity;
+    private int skips;
     private List<Object> lastValues = List.of();
 
     /**
      * Creates an instance that writes nothing until {@link #update}.
      *
      * @param stats returns null while the keydir is loading
+     * @param activity a cheap value that changes whenever the store is used
      * @param room tests whether the disk has room for a file of the given size
      */
-    public StatsFile(StoreDirectory directory, Supplier<@Nullable Stats> stats, LongPredicate room) {
+    public StatsFile(
+            StoreDirectory directory, Supplier<@Nullable Stats> stats, LongSupplier activity, LongPredicate room) {
         this.directory = directory;
         this.logger = new StoreLog(directory.path());
 
         this.stats = stats;
+        this.activity = activity;
         this.room = room;
     }
 
@@ -66,6 +78,13 @@ public final class StatsFile {
 
     /** Brings the file up to date. Returns false if the last update was too slow for another one yet. */
     public boolean update() throws IOException {
+        long current = activity.getAsLong();
+        if (current == lastActivity && skips > 0) {
+            skips--;
+            return true;
+        }
+        lastActivity = current;
+        skips = 0;
         long started = System.nanoTime();
         if (started - due < 0) {
             return false;
@@ -84,6 +103,7 @@ public final class StatsFile {
     private void replace(Stats stats) throws IOException {
         List<Object> latest = StatsText.values(stats);
         if (latest.equals(lastValues)) {
+            skips = IDLE_UPDATES - 1;
             return;
         }
         byte[] bytes = StatsText.of(stats).getBytes(StandardCharsets.UTF_8);

@@ -30,6 +30,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongPredicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -173,14 +174,10 @@ class StatsFileTest {
                 assertTrue(bytes > 100, "the requested space is the length of the file");
                 return asked.incrementAndGet() == 1;
             };
-            StatsFile file = new StatsFile(directory, store::stats, room);
+            StatsFile file = new StatsFile(directory, store::stats, () -> 0, room);
             assertTrue(file.update());
             store.put(KEY, new byte[100]);
-            assertThrows(NoSpaceException.class, () -> {
-                while (!file.update()) {
-                    Thread.yield();
-                }
-            });
+            assertThrows(NoSpaceException.class, () -> update(file, 1));
             assertEquals(List.of(StatsFile.NAME), directory.list());
             assertTrue(new String(directory.content(StatsFile.NAME), StandardCharsets.UTF_8).contains("\nkeys 0\n"));
             file.close();
@@ -201,6 +198,36 @@ class StatsFileTest {
             store.put(KEY, new byte[100]);
             directory.remove(full);
             awaitStat("operations.puts", "2");
+        }
+    }
+
+    @Test
+    void idleStoreRarelyCollectsStatisticsButNoticesActivityAtOnce() throws IOException {
+        AtomicInteger collected = new AtomicInteger();
+        AtomicInteger activity = new AtomicInteger();
+        try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS, true)) {
+            Stats stats = store.stats();
+            StatsFile file = new StatsFile(
+                    new SimulatedDirectory(),
+                    () -> {
+                        collected.incrementAndGet();
+                        return stats;
+                    },
+                    activity::get,
+                    bytes -> true);
+            update(file, 15);
+            assertEquals(3, collected.get());
+            activity.incrementAndGet();
+            update(file, 1);
+            assertEquals(4, collected.get());
+        }
+    }
+
+    private static void update(StatsFile file, int times) throws IOException {
+        for (int i = 0; i < times; i++) {
+            while (!file.update()) {
+                LockSupport.parkNanos(1_000_000);
+            }
         }
     }
 }
