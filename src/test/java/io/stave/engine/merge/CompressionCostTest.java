@@ -130,12 +130,13 @@ class CompressionCostTest extends CompressedStores {
     @Test
     void roundThatOutgrowsItsEstimateCopiesVerbatim() {
         try (Stave store = open(ZSTD)) {
-            for (int i = 0; i < 500; i++) {
+            for (int i = 0; i < 650; i++) {
                 put(store, "key" + i, Arrays.copyOf(row(1, i), i < 450 ? 2000 : 40_000));
             }
             store.merge();
         }
-        try (Stave store = open(AUTOMATIC.segmentLength(256 << 10))) {
+        try (Stave store = open(ZSTD.segmentLength(256 << 10)
+                .mergePolicy(MergePolicy.automatic().deadRatio(0.05)))) {
             for (int i = 0; i < 450; i++) {
                 delete(store, "key" + i);
             }
