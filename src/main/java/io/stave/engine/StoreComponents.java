@@ -149,7 +149,7 @@ public final class StoreComponents {
                 recovered.nextSegmentId(),
                 space::makeRoomForManifest,
                 new ChangeRetention(
-                        options.keepChanges(), clock, recovered.manifest().kept(), recovered.nextSequence() - 1));
+                        options.keepChanges(), clock, recovered.manifest().retention(), recovered.nextSequence() - 1));
         manifestEditor.beginEpoch(epochId(recovered.manifest().generation()), recovered.nextSequence() - 1);
         ReadLatency latency = new ReadLatency();
         ReadContext reading = new ReadContext(

@@ -78,7 +78,7 @@ public final class ManifestCommand extends ReportingCommand<ManifestCommand.Cont
                     manifest.sequenceCeiling(),
                     manifest.segmentIdCeiling(),
                     manifest.origins().stream().map(Object::toString).toList(),
-                    manifest.kept() == null ? null : manifest.kept().from(),
+                    manifest.retention() == null ? null : manifest.retention().from(),
                     manifest.history().epochs().size(),
                     manifest.segments().stream().map(ManifestCommand::entry).toList());
         }

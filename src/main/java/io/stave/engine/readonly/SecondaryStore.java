@@ -363,14 +363,14 @@ public final class SecondaryStore {
      * the whole view could otherwise not resume the change feed from its version.
      */
     private static ReadView includeDroppedDeletes(ReadView loaded) {
-        RetentionState kept = loaded.manifest().kept();
-        return kept == null ? loaded : loaded.withMinVersion(kept.from());
+        RetentionState retention = loaded.manifest().retention();
+        return retention == null ? loaded : loaded.withMinVersion(retention.from());
     }
 
     /** Older releases do not record what they dropped, so assume anything up to the current version. */
     private static long completeFrom(ReadView loaded) {
-        RetentionState kept = loaded.manifest().kept();
-        return kept == null ? loaded.version() : kept.from();
+        RetentionState retention = loaded.manifest().retention();
+        return retention == null ? loaded.version() : retention.from();
     }
 
     /** Every view published before this call contains all changes after the returned version. */

@@ -208,7 +208,7 @@ public final class OrphanFiles {
 
     /** Whether this store may have merged segments that it inherited from a checkpoint. */
     private boolean mayHaveMerged() {
-        RetentionState retention = manifest.kept();
+        RetentionState retention = manifest.retention();
         List<History.Epoch> epochs = manifest.history().epochs();
         return (merged != null && merged.storeId().equals(manifest.storeId()))
                 || manifest.segments().stream()

@@ -108,7 +108,8 @@ public final class Recovery {
         boolean created = !directory.exists(ManifestFile.NAME);
         if (created) {
             StoreFiles.checkNoDataFiles(directory);
-            install(Manifest.first(StoreId.random(), StoreSecret.random()).withKept(RetentionState.NOTHING_DROPPED));
+            install(Manifest.first(StoreId.random(), StoreSecret.random())
+                    .withRetention(RetentionState.NOTHING_DROPPED));
         }
         Manifest manifest = ManifestFile.read(directory);
         if (manifest.hasCompressedSegments()) {

@@ -177,7 +177,7 @@ public final class Repair {
         Manifest reserved = plan.manifest()
                 .withSegmentIdCeiling(
                         lastId + plan.damages().size() + (plan.undecided().isEmpty() ? 0 : 1))
-                .withKept(null);
+                .withRetention(null);
         if (!reserved.segments().stream().allMatch(ListedSegment::isSealed)) {
             reserved = reserved.withSequenceCeiling(ManifestEditor.ceilingAfterDroppingLog(reserved));
         }

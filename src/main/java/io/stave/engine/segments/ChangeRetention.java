@@ -51,16 +51,16 @@ public final class ChangeRetention {
      * @param lastSequence an upper bound on all sequences used so far
      */
     public ChangeRetention(
-            @Nullable Duration chosen, ExpiryClock clock, @Nullable RetentionState kept, long lastSequence) {
+            @Nullable Duration chosen, ExpiryClock clock, @Nullable RetentionState retention, long lastSequence) {
         this.always = chosen != null && !chosen.isZero();
         this.keepMillis = (chosen == null ? DEFAULT_RETENTION : chosen).toMillis();
         this.clock = clock;
         this.from = lastSequence;
-        if (kept != null) {
-            from = kept.from();
-            followed = kept.followed();
+        if (retention != null) {
+            from = retention.from();
+            followed = retention.followed();
             noted = true;
-            marks.addAll(kept.marks());
+            marks.addAll(retention.marks());
         }
     }
 
@@ -107,7 +107,7 @@ public final class ChangeRetention {
     }
 
     /** Returns the state to record in the next MANIFEST. */
-    synchronized RetentionState kept() {
+    synchronized RetentionState state() {
         return keeps(clock.forDropping())
                 ? new RetentionState(from, followed, marks)
                 : new RetentionState(from, NEVER, List.of());

@@ -87,7 +87,7 @@ public final class ManifestEditor {
      * one has dropped holds no higher sequence, and a segment that a later one adds to the log does.
      */
     public static long lastKnownSequence(Manifest manifest) {
-        RetentionState retention = manifest.kept();
+        RetentionState retention = manifest.retention();
         long merged = Math.max(manifest.history().last(), retention == null ? 0 : retention.from());
         // The ceiling rises by a block only when writes are within the margin, or when an open skips past it.
         long torn = manifest.sequenceCeiling() - SEQUENCE_BLOCK - SEQUENCE_MARGIN;
@@ -249,7 +249,7 @@ public final class ManifestEditor {
 
     private synchronized void edit(UnaryOperator<Manifest> change) {
         errorHandler.check();
-        Manifest next = change.apply(manifest).withKept(retention.kept());
+        Manifest next = change.apply(manifest).withRetention(retention.state());
         try {
             install(next);
         } catch (IOException e) {

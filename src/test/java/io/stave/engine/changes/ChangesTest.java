@@ -266,16 +266,16 @@ class ChangesTest {
             store.delete(bytes("a"));
             store.merge();
             assertEquals(0, store.stats().space().tombstoneBytes());
-            assertEquals(List.of(), ManifestFile.read(directory).kept().marks());
+            assertEquals(List.of(), ManifestFile.read(directory).retention().marks());
             assertThrows(ChangesLostException.class, () -> changesAfter(store, version));
             try (Snapshot snapshot = store.snapshot()) {
                 assertEquals(List.of(), changesAfter(store, snapshot.version()));
             }
-            assertFalse(ManifestFile.read(directory).kept().marks().isEmpty());
+            assertFalse(ManifestFile.read(directory).retention().marks().isEmpty());
             clock.advance(DAY.toMillis() * 2);
             store.put(bytes("b"), bytes("1"));
             store.merge();
-            assertEquals(List.of(), ManifestFile.read(directory).kept().marks());
+            assertEquals(List.of(), ManifestFile.read(directory).retention().marks());
         }
     }
 
@@ -343,9 +343,9 @@ class ChangesTest {
             store.delete(bytes("a"));
         }
         SimulatedDirectory disk = directory.afterCrash(CrashState.everything());
-        assertNotNull(ManifestFile.read(disk).kept());
+        assertNotNull(ManifestFile.read(disk).retention());
         disk.damage(ManifestFile.NAME, nextOfOlderRelease(disk.content(ManifestFile.NAME)));
-        assertNull(ManifestFile.read(disk).kept());
+        assertNull(ManifestFile.read(disk).retention());
         assertEquals(List.of(), ManifestFile.read(disk).origins());
         try (Stave store = open(disk)) {
             assertThrows(ChangesLostException.class, () -> changesAfter(store, version));

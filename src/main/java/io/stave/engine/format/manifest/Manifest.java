@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param origins the stores whose segments this store inherited through checkpoints. Files from any other store are
  *     foreign
  * @param segments the live segments in id order. Recovery ignores and deletes all other segment files
- * @param kept the tombstone retention state of the change feed, or null if unknown
+ * @param retention the tombstone retention state of the change feed, or null if unknown
  * @param history which open of the store wrote which sequences
  */
 public record Manifest(
@@ -31,7 +31,7 @@ public record Manifest(
         long segmentIdCeiling,
         List<StoreId> origins,
         List<ListedSegment> segments,
-        @Nullable RetentionState kept,
+        @Nullable RetentionState retention,
         History history) {
 
     /**
@@ -89,13 +89,13 @@ public record Manifest(
     /** Returns the next generation, with a new sequence ceiling. */
     public Manifest withSequenceCeiling(long ceiling) {
         return new Manifest(
-                storeId, secret, generation + 1, ceiling, segmentIdCeiling, origins, segments, kept, history);
+                storeId, secret, generation + 1, ceiling, segmentIdCeiling, origins, segments, retention, history);
     }
 
     /** Returns the next generation, with a new segment id ceiling. */
     public Manifest withSegmentIdCeiling(long ceiling) {
         return new Manifest(
-                storeId, secret, generation + 1, sequenceCeiling, ceiling, origins, segments, kept, history);
+                storeId, secret, generation + 1, sequenceCeiling, ceiling, origins, segments, retention, history);
     }
 
     /** Returns the next generation, with exactly these segments. */
@@ -108,7 +108,7 @@ public record Manifest(
                 segmentIdCeiling,
                 origins,
                 newSegments,
-                kept,
+                retention,
                 history.extendedTo(lastSealedSequence()));
     }
 
@@ -128,16 +128,17 @@ public record Manifest(
                         : segment.withForced(lengths.get(segment.id())))
                 .toList();
         return new Manifest(
-                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, origins, changed, kept, history);
+                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, origins, changed, retention, history);
     }
 
     /** Returns a copy of the same generation, with a new segment id ceiling. */
     public Manifest copyWithIdCeiling(long ceiling) {
-        return new Manifest(storeId, secret, generation, sequenceCeiling, ceiling, origins, segments, kept, history);
+        return new Manifest(
+                storeId, secret, generation, sequenceCeiling, ceiling, origins, segments, retention, history);
     }
 
     /** Returns a copy of the same generation, with a new retention state. */
-    public Manifest withKept(@Nullable RetentionState nowKept) {
+    public Manifest withRetention(@Nullable RetentionState nowKept) {
         return new Manifest(
                 storeId, secret, generation, sequenceCeiling, segmentIdCeiling, origins, segments, nowKept, history);
     }
@@ -145,7 +146,7 @@ public record Manifest(
     /** Returns a copy of the same generation, with a new history. */
     public Manifest withHistory(History next) {
         return new Manifest(
-                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, origins, segments, kept, next);
+                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, origins, segments, retention, next);
     }
 
     /**

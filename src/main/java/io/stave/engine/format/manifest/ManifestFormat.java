@@ -166,11 +166,11 @@ final class ManifestFormat {
     }
 
     private static void addKept(Manifest manifest, List<StoreId> origins) {
-        RetentionState kept = manifest.kept();
-        if (kept != null) {
+        RetentionState retention = manifest.retention();
+        if (retention != null) {
             origins.add(new StoreId(KEPT, manifest.generation()));
-            origins.add(new StoreId(kept.from(), kept.followed()));
-            kept.marks().forEach(mark -> origins.add(new StoreId(mark.time(), mark.sequence())));
+            origins.add(new StoreId(retention.from(), retention.followed()));
+            retention.marks().forEach(mark -> origins.add(new StoreId(mark.time(), mark.sequence())));
         }
     }
 
@@ -192,7 +192,7 @@ final class ManifestFormat {
         return List.of();
     }
 
-    private static @Nullable RetentionState kept(List<StoreId> entries) {
+    private static @Nullable RetentionState retention(List<StoreId> entries) {
         if (entries.isEmpty()) {
             return null;
         }
@@ -255,7 +255,7 @@ final class ManifestFormat {
 
     private static Manifest manifest(ByteBuffer file, String name, List<StoreId> stores, List<ListedSegment> segments) {
         List<StoreId> others = new ArrayList<>(stores.subList(1, stores.size()));
-        RetentionState kept = kept(takeSection(others, KEPT, FileHeader.id(file)));
+        RetentionState retention = retention(takeSection(others, KEPT, FileHeader.id(file)));
         History history = history(takeSection(others, HISTORY, FileHeader.id(file)));
         try {
             return new Manifest(
@@ -266,7 +266,7 @@ final class ManifestFormat {
                     file.getLong(ID_CEILING_OFFSET),
                     others,
                     segments,
-                    kept,
+                    retention,
                     history);
         } catch (IllegalArgumentException e) {
             throw invalid(name, BODY_OFFSET, e);
