@@ -26,7 +26,7 @@ class PlantedBugsCrashIT {
             ENOSPC is a generic error             | write fails: disk full [PUT]          | expected StoreFullException, got
             writes continue after a failed fsync  | fsync fails: MANIFEST [MERGE]         | a failed store accepted write
             reads stop after a failed fsync       | fsync fails: segment [PUT]            | no more reads
-            readers see half a batch              | slow write: put within a group        | a reader saw a batch
+            readers see half a batch              | slow batch: during keydir update      | a reader saw a batch
             lookups ignore unloaded hints         | slow load: between table and hints    | 'VIOLATION|although the key held'
             """)
     void plantedBugIsDetected(String bug, String test, String symptom) throws Exception {
