@@ -25,9 +25,9 @@ import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.log.ActiveLog;
+import io.stave.engine.log.HintProducer;
 import io.stave.engine.log.PeriodicSync;
 import io.stave.engine.log.Sealer;
-import io.stave.engine.log.SegmentHints;
 import io.stave.engine.log.WriteContext;
 import io.stave.engine.merge.BackgroundMerge;
 import io.stave.engine.merge.CompressionPolicy;
@@ -178,13 +178,13 @@ public final class StoreComponents {
                 events,
                 mapping -> reclaimer.retire(mapping::release),
                 settings);
-        SegmentHints segmentHints = new SegmentHints(writing);
-        this.sealer = new Sealer(writing, segmentHints, this::onSegmentSealed);
-        this.log = new ActiveLog(writing, options.segmentLength(), segmentHints, sealer);
+        HintProducer hintProducer = new HintProducer(writing);
+        this.sealer = new Sealer(writing, hintProducer, this::onSegmentSealed);
+        this.log = new ActiveLog(writing, options.segmentLength(), hintProducer, sealer);
         this.periodicSync = new PeriodicSync(log, this::appendSyncMarker, changeSignal, writing);
         this.snapshots =
                 new Snapshots(reading, reads, reclaimer, options.snapshotBytes(), recovered.nextSequence() - 1);
-        this.keydirUpdater = new KeydirUpdater(keydir, segments, liveBlobs, snapshots, segmentHints::supersede);
+        this.keydirUpdater = new KeydirUpdater(keydir, segments, liveBlobs, snapshots, hintProducer::supersede);
         this.controller = new WriteController(segments, sizing, options.mergePolicy(), NanoClock.SYSTEM);
         GroupCommit groupCommit = new GroupCommit(
                 writing,

@@ -43,7 +43,7 @@ public final class ActiveLog implements AutoCloseable {
     private final SegmentSizing sizing;
     private final int groupLimit;
     private final SegmentPreallocator next;
-    private final SegmentHints hints;
+    private final HintProducer hints;
     private final Sealer sealer;
     private final Histogram forceNanos;
     private final Counters counters;
@@ -60,7 +60,7 @@ public final class ActiveLog implements AutoCloseable {
     /** The preallocated segment that was still unused when the log was closed. Closing thread only. */
     private @Nullable SegmentAppender unused;
 
-    public ActiveLog(WriteContext store, long segmentLength, SegmentHints hints, Sealer sealer) {
+    public ActiveLog(WriteContext store, long segmentLength, HintProducer hints, Sealer sealer) {
         this.directory = store.directory();
         this.manifestEditor = store.manifestEditor();
         this.segments = store.segments();

@@ -27,7 +27,7 @@ public final class Sealer {
     private final ObsoleteFiles obsoleteFiles;
     private final ManifestEditor manifestEditor;
     private final LiveSegments segments;
-    private final SegmentHints hints;
+    private final HintProducer hints;
     private final BackgroundErrorHandler errorHandler;
     private final Runnable afterSeal;
     private final Worker worker;
@@ -36,7 +36,7 @@ public final class Sealer {
     private @Nullable StaveException failure;
 
     /** Creates a sealer that runs {@code afterSeal} after each segment. */
-    public Sealer(WriteContext store, SegmentHints hints, Runnable afterSeal) {
+    public Sealer(WriteContext store, HintProducer hints, Runnable afterSeal) {
         this.obsoleteFiles = new ObsoleteFiles(store.directory());
         this.manifestEditor = store.manifestEditor();
         this.segments = store.segments();

@@ -41,7 +41,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * <p>Puts always leave enough disk space for missing hints. Without hints a full store might have to keep tombstones
  * forever, because it could not tell whether older segments contain their keys.
  */
-public final class SegmentHints {
+public final class HintProducer {
 
     private final StoreDirectory directory;
     private final LiveSegments segments;
@@ -64,7 +64,7 @@ public final class SegmentHints {
 
     private final RecordCursor record = new RecordCursor();
 
-    public SegmentHints(WriteContext store) {
+    public HintProducer(WriteContext store) {
         this.directory = store.directory();
         this.segments = store.segments();
         this.builder = store.hints();
