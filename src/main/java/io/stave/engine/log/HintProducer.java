@@ -62,8 +62,6 @@ public final class HintProducer {
     /** The collected entries of the active segment. Write leader only. */
     private HintBuffer current;
 
-    private final RecordCursor record = new RecordCursor();
-
     public HintProducer(WriteContext store) {
         this.directory = store.directory();
         this.segments = store.segments();
@@ -85,7 +83,7 @@ public final class HintProducer {
 
     /** Collects the entries of an appended group. */
     void note(GroupRecords group) {
-
+        RecordCursor record = new RecordCursor(); // a field would keep the group's buffer alive
         for (int i = 0; i < group.count(); i++) {
             record.set(group.buffer(), group.at(i), group.offset(i), group.length(i));
             current.add(record);

@@ -66,36 +66,38 @@ final class ColdReads {
     /** Each failed attempt to allocate a transfer buffer costs a garbage collection and half a second. */
     private static final int UNCHECKED_AFTER_OUT_OF_MEMORY = 1 << 20;
 
-    /** Ints between stripes: two cache lines, because processors prefetch adjacent lines in pairs. */
-    private static final int STRIDE = 32;
+    /** Ints on either side of a stripe's fields: a cache line, which keeps other objects' writes away from them. */
+    private static final int PADDING = 16;
 
     // The fields of a stripe. HISTORY has one bit per check, set if the record was cold.
-    private static final int UNTIL_CHECK = 0;
-    private static final int CHECKS_LEFT = 1;
-    private static final int HISTORY = 2;
+    private static final int UNTIL_CHECK = PADDING;
+    private static final int CHECKS_LEFT = PADDING + 1;
+    private static final int HISTORY = PADDING + 2;
 
-    private final int[] state = new int[(STRIPES + 1) * STRIDE];
+    /** Allocated on first use, since most of a process's many stores are read by few threads. */
+    private final int[][] stripes = new int[STRIPES][];
 
-    ColdReads() {
-        for (int stripe = STRIDE; stripe < state.length; stripe += STRIDE) {
-            state[stripe + CHECKS_LEFT] = FIRST_CHECKS;
+    private int[] stripe() {
+        int index = (int) Thread.currentThread().getId() & (STRIPES - 1);
+        int[] stripe = stripes[index];
+        if (stripe == null) {
+            stripe = new int[HISTORY + 1 + PADDING];
+            stripe[CHECKS_LEFT] = FIRST_CHECKS;
+            stripes[index] = stripe;
         }
-    }
-
-    private static int stripe() {
-        return (((int) Thread.currentThread().getId() & (STRIPES - 1)) + 1) * STRIDE;
+        return stripe;
     }
 
     /** Whether the calling thread has recently found a cold record. */
     boolean recentlyCold() {
-        return state[stripe() + HISTORY] != 0;
+        return stripe()[HISTORY] != 0;
     }
 
     /** Whether a range should be read from the file. The caller is inside the reader epoch. */
     boolean isCold(Mapping mapping, int offset, int length) {
-        int stripe = stripe();
-        if (--state[stripe + UNTIL_CHECK] > 0) {
-            if (!oftenCold(state[stripe + HISTORY])) {
+        int[] stripe = stripe();
+        if (--stripe[UNTIL_CHECK] > 0) {
+            if (!oftenCold(stripe[HISTORY])) {
                 return false;
             }
             if (length <= MAX_COPY) {
@@ -109,7 +111,7 @@ final class ColdReads {
         return Integer.bitCount(history) >= COLD_THRESHOLD;
     }
 
-    private boolean check(int stripe, Mapping mapping, int offset, int length) {
+    private boolean check(int[] stripe, Mapping mapping, int offset, int length) {
         boolean cold;
         try {
             cold = !mapping.resident(offset, Math.min(length, MAX_COPY));
@@ -117,7 +119,7 @@ final class ColdReads {
             suspend();
             return false;
         }
-        int checks = state[stripe + CHECKS_LEFT];
+        int checks = stripe[CHECKS_LEFT];
         if (!cold) {
             checks = Math.max(0, checks - 1);
         } else if (checks > 0 || mapping.estimatesResidency()) { // one slow read may just have been preempted
@@ -125,10 +127,10 @@ final class ColdReads {
         } else {
             checks = MAX_CHECKS;
         }
-        int history = state[stripe + HISTORY] << 1 | (cold ? 1 : 0);
-        state[stripe + CHECKS_LEFT] = checks;
-        state[stripe + HISTORY] = history;
-        state[stripe + UNTIL_CHECK] = oftenCold(history) ? COLD_SAMPLE_PERIOD : checks > 0 ? 1 : SAMPLE_PERIOD;
+        int history = stripe[HISTORY] << 1 | (cold ? 1 : 0);
+        stripe[CHECKS_LEFT] = checks;
+        stripe[HISTORY] = history;
+        stripe[UNTIL_CHECK] = oftenCold(history) ? COLD_SAMPLE_PERIOD : checks > 0 ? 1 : SAMPLE_PERIOD;
         return cold;
     }
 
@@ -163,8 +165,8 @@ final class ColdReads {
 
     /** Falls back to the mapping, which needs no direct memory. */
     private void suspend() {
-        int stripe = stripe();
-        state[stripe + HISTORY] = 0;
-        state[stripe + UNTIL_CHECK] = UNCHECKED_AFTER_OUT_OF_MEMORY;
+        int[] stripe = stripe();
+        stripe[HISTORY] = 0;
+        stripe[UNTIL_CHECK] = UNCHECKED_AFTER_OUT_OF_MEMORY;
     }
 }
