@@ -33,11 +33,11 @@ public final class ConnectionLimiter {
 
     private static final Logger LOG = System.getLogger("io.stave");
 
-    /** File descriptors reserved for the store, merges and backups, in addition to open hint files. */
+    /** File descriptors reserved for the store, merges and backups, in addition to the files that reads keep open. */
     private static final long RESERVED_HANDLES = 24;
 
-    /** One descriptor in this many is reserved for hint files, which stay open once keys have been listed. */
-    private static final int HINT_HANDLES_DIVISOR = 32;
+    /** One descriptor in this many is reserved for the hints of ordered reads and the segments of cold reads. */
+    private static final int READ_HANDLES_DIVISOR = 16;
 
     /** One descriptor in this many is reserved for spare HTTP slots, which serve health probes at the limit. */
     private static final int SPARE_DIVISOR = 32;
@@ -114,7 +114,7 @@ public final class ConnectionLimiter {
 
     /** {@return the connections per protocol that fit, given the descriptor limit and the number already open} */
     static long maxConnections(long handles, long open) {
-        long kept = RESERVED_HANDLES + handles / HINT_HANDLES_DIVISOR + spare(handles) + REDIS_REJECTION_SLOTS;
+        long kept = RESERVED_HANDLES + handles / READ_HANDLES_DIVISOR + spare(handles) + REDIS_REJECTION_SLOTS;
         return Math.max(1, (handles - open - kept) / 2);
     }
 

@@ -35,11 +35,11 @@ class ConnectionLimiterTest {
 
     @Test
     void connectionLimitReservesFileDescriptorsForTheStore() {
-        assertEquals(94, ConnectionLimiter.maxConnections(256, 25));
+        assertEquals(90, ConnectionLimiter.maxConnections(256, 25));
         assertEquals(1, ConnectionLimiter.maxConnections(64, 60));
         for (long handles = 128; handles < 1 << 20; handles *= 2) {
             long left = handles - 30 - 2 * ConnectionLimiter.maxConnections(handles, 30);
-            assertTrue(left >= 24 + handles / 32 + 3, handles + " handles, and " + left + " left");
+            assertTrue(left >= 24 + handles / 16 + 3, handles + " handles, and " + left + " left");
         }
     }
 
