@@ -1,6 +1,7 @@
 package io.stave.cli.commands;
 
 import io.stave.cli.common.ByteEncoding;
+import io.stave.cli.common.KeySpaces;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
@@ -44,7 +45,7 @@ public record RebuiltManifest(
                 rebuild.warnings());
     }
 
-    void show(ReportPrinter printer) {
+    void show(ReportPrinter printer, ByteEncoding encoding) {
         printer.heading(ManifestFile.NAME);
         printer.line("damage", Text.safe(reason));
         printer.line("rebuilt from", Units.counted(intactSegments, "intact segment"));
@@ -58,7 +59,10 @@ public record RebuiltManifest(
         printer.line("The files cannot tell whether these keys were deleted before a merge, so they are left absent.");
         printer.line("'stave segment dump' reads their values from the files in quarantine.");
         for (Undecided put : undecided.subList(0, Math.min(RepairCommand.MAX_KEYS_SHOWN, undecided.size()))) {
-            printer.line("key", put.key + printer.style().dim("  " + put.file + " at offset " + put.offset));
+            printer.line(
+                    "key",
+                    KeySpaces.readable(put.key, encoding)
+                            + printer.style().dim("  " + put.file + " at offset " + put.offset));
         }
         if (undecided.size() > RepairCommand.MAX_KEYS_SHOWN) {
             printer.line(

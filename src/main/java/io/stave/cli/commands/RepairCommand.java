@@ -4,6 +4,7 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.BytesOptions;
+import io.stave.cli.common.KeySpaces;
 import io.stave.cli.common.ReportingCommand;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ProgressReporter;
@@ -179,7 +180,7 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
             return;
         }
         if (found.manifest() != null) {
-            found.manifest().show(printer);
+            found.manifest().show(printer, bytes.form());
         }
         if (!found.hints().isEmpty()) {
             printer.heading("damaged hints");
@@ -216,7 +217,7 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
                 + Units.bytes(range.to() - range.from());
     }
 
-    private static void keys(Findings.Segment segment, ReportPrinter printer) {
+    private void keys(Findings.Segment segment, ReportPrinter printer) {
         List<Findings.Key> keys = segment.records();
         if (keys == null) {
             printer.line("keys", "unknown (no hint lists them); older or deleted values may reappear");
@@ -225,7 +226,7 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
         for (Findings.Key key : keys.subList(0, Math.min(MAX_KEYS_SHOWN, keys.size()))) {
             printer.line(
                     key.tombstone() ? "restored" : "lost key",
-                    key.key()
+                    KeySpaces.readable(key.key(), bytes.form())
                             + printer.style()
                                     .dim("  version " + key.version()
                                             + (key.tombstone()

@@ -7,6 +7,7 @@ import io.stave.RecoveryReport;
 import io.stave.StoreFailedException;
 import io.stave.StoreListener;
 import io.stave.engine.events.JfrEvents;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -123,7 +124,8 @@ public final class EventDispatcher implements AutoCloseable {
     public CorruptionException corruption(CorruptionException damage) {
         if (damaged.size() < MAX_CORRUPT_LOCATIONS && damaged.add(damage.file() + '@' + damage.offset())) {
             JfrEvents.corruption(store, damage);
-            logger.error(String.valueOf(damage.getMessage()), damage.getCause());
+            Throwable cause = damage.getCause();
+            logger.error(String.valueOf(damage.getMessage()), cause instanceof NoSuchFileException ? null : cause);
             enqueue(each -> each.corrupted(damage));
         }
         return damage;
