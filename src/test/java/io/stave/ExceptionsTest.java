@@ -32,7 +32,7 @@ class ExceptionsTest {
         assertEquals(4096, e.offset());
         assertEquals("checksum 1", e.expected());
         assertEquals("checksum 2", e.actual());
-        assertTrue(new CorruptionException("f", 1, "a", "b").getMessage().contains("restore a backup"));
+        assertTrue(new CorruptionException("f", 1, "a", "b").getMessage().contains("run 'stave verify'"));
     }
 
     @Test

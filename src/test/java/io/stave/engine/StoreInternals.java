@@ -75,6 +75,8 @@ public final class StoreInternals {
 
     /** Takes a checkpoint in any kind of directory, which the caller closes. */
     public static CheckpointReport checkpoint(Stave store, StoreDirectory target) {
-        return components(store).checkpoints.take(target, true);
+        return components(store)
+                .errorHandler
+                .reporting(() -> components(store).checkpoints.take(target, true));
     }
 }
