@@ -153,7 +153,8 @@ class KeydirRequirementsTest {
         assertEquals(List.of(), files(temporary));
         List<String> store = files(directory.resolve("store"));
         assertTrue(
-                store.stream().allMatch(name -> name.matches("LOCK|STATS|MANIFEST|RESERVE|[0-9a-f]{16}\\.(seg|hint)")),
+                store.stream()
+                        .allMatch(name -> name.matches("LOCK|STATS|MANIFEST|MERGED|RESERVE|[0-9a-f]{16}\\.(seg|hint)")),
                 store::toString);
         List<String> loaded = Files.readAllLines(classes);
         assertTrue(loaded.stream().anyMatch(line -> line.contains("net.openhft.chronicle.map.ChronicleMapBuilder ")));

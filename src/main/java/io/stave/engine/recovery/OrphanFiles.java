@@ -78,7 +78,7 @@ public final class OrphanFiles {
      * Returns the names of the orphaned files.
      *
      * @throws CorruptionException if the MANIFEST is stale, or a file belongs to another store
-     * @throws FormatVersionException if a newer release wrote a file
+     * @throws io.stave.FormatVersionException if a newer release wrote a file
      */
     public List<String> find() throws IOException {
         Set<String> listed = new HashSet<>();

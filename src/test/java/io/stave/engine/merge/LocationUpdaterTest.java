@@ -12,6 +12,7 @@ import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
+import io.stave.engine.segments.MergedFile;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
 import java.io.IOException;
@@ -51,7 +52,7 @@ class LocationUpdaterTest extends MergeStores {
         boolean[] committed = new boolean[1];
         GateDirectory.Rule rule = directory.rule((act, name, position, length) -> {
             committed[0] |= act == FileOp.RENAME && name.startsWith("MANIFEST");
-            if (committed[0] && act == FileOp.OPEN) {
+            if (committed[0] && act == FileOp.OPEN && !name.equals(MergedFile.NAME)) {
                 openedAfterCommit.add(name.substring(name.indexOf('.')));
             }
         });
