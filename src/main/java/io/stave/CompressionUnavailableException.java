@@ -4,6 +4,9 @@ package io.stave;
  * Thrown by an open that needs {@link Compression#ZSTD}, because the options select it or the store has compressed
  * segments, if zstd-jni is missing, is too old, or cannot load its native library. No data was changed.
  *
+ * <p>If only the disk space to unpack the library is lacking, the open succeeds, and reads of compressed values throw
+ * this until there is room.
+ *
  * @since 0.4
  */
 public final class CompressionUnavailableException extends StaveException {

@@ -13,7 +13,8 @@ import java.util.OptionalLong;
  */
 public final class StoreFullException extends StaveException {
     private static final long serialVersionUID = 1L;
-    private static final String ADVICE = " The write was undone. Free disk space, or delete keys and merge. If a delete was refused, merge, then retry it.";
+    private static final String ADVICE =
+            " The write was undone. Free disk space, or delete keys and merge. If a delete was refused, merge, then retry it.";
     private static final long UNKNOWN = -1;
 
     private final long needed;

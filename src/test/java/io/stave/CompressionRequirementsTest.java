@@ -1,11 +1,17 @@
 package io.stave;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.github.luben.zstd.Zstd;
+import io.stave.engine.Engine;
+import io.stave.engine.io.NoSpaceException;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.io.WritableFile;
 import java.io.ByteArrayInputStream;
 import java.io.File;
 import java.io.IOException;
@@ -13,7 +19,9 @@ import java.io.InputStream;
 import java.lang.module.ModuleFinder;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,11 +29,16 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import org.agrona.CloseHelper;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.platform.commons.JUnitException;
+import org.opentest4j.AssertionFailedError;
 
 /** Tests the library in a class loader that lacks zstd-jni, or its native library. */
 class CompressionRequirementsTest {
@@ -71,22 +84,34 @@ class CompressionRequirementsTest {
         });
     }
 
-    /** Loads all libraries, but fails to unpack the native code while the disk is full. */
     private String openOnFullDisk(String how, BooleanSupplier full) throws Exception {
-        return open(directory, how, new URLClassLoader(urls(ALL), ClassLoader.getPlatformClassLoader()) {
+        return open(directory, how, failingToUnpack(NoSpaceException.NO_SPACE, full));
+    }
+
+    /** Loads all libraries, but fails to unpack the native code while {@code failing} holds. */
+    private static URLClassLoader failingToUnpack(String reason, BooleanSupplier failing) throws Exception {
+        URL[] classPath = urls(
+                Stave.class,
+                Opener.class,
+                CloseHelper.class,
+                Zstd.class,
+                Test.class,
+                AssertionFailedError.class,
+                JUnitException.class);
+        return new URLClassLoader(classPath, ClassLoader.getPlatformClassLoader()) {
             @Override
             public InputStream getResourceAsStream(String name) {
-                if (!name.contains("libzstd-jni") || !full.getAsBoolean()) {
+                if (!name.contains("libzstd-jni") || !failing.getAsBoolean()) {
                     return super.getResourceAsStream(name);
                 }
                 return new ByteArrayInputStream(new byte[0]) {
                     @Override
                     public int read(byte[] target) throws IOException {
-                        throw new IOException("No space left on device");
+                        throw new IOException(reason);
                     }
                 };
             }
-        });
+        };
     }
 
     private static URL[] urls(Class<?>... libraries) throws Exception {
@@ -146,14 +171,92 @@ class CompressionRequirementsTest {
     }
 
     @Test
-    void reserveMakesRoomForTheNativeLibrary() throws Exception {
-        for (String how : List.of("ZSTD", "default")) {
-            File reserve =
-                    Files.write(directory.resolve("RESERVE"), new byte[4 << 20]).toFile();
-            assertEquals("opened", openOnFullDisk(how, () -> reserve.length() > 3 << 20));
+    void otherUnpackFailuresFailTheOpen() throws Exception {
+        String message = open(directory, "ZSTD", failingToUnpack("Permission denied", () -> true));
+        assertTrue(message.contains("Permission denied") && message.contains("ZstdTempFolder"), message);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"onlyCompressedReadsFail", "firstReadUsesTheReserve", "smallReserveIsKeptForDeletes"})
+    void withoutRoomForTheNativeLibrary(String scenario) throws Exception {
+        try (Stave store = Stave.open(directory, FullDisk.OPTIONS)) {
+            for (byte key = 0; key < 3; key++) {
+                store.put(new byte[] {key}, new byte[1000]);
+            }
+            store.merge();
         }
-        String message = openOnFullDisk("ZSTD", () -> true);
-        assertTrue(message.contains("No space left") && message.contains("ZstdTempFolder"), message);
+        AtomicReference<BooleanSupplier> full = new AtomicReference<>(() -> true);
+        try (URLClassLoader loader =
+                failingToUnpack(NoSpaceException.NO_SPACE, () -> full.get().getAsBoolean())) {
+            loader.loadClass(FullDisk.class.getName())
+                    .getMethod(scenario, Path.class, AtomicReference.class)
+                    .invoke(null, directory, full);
+        }
+    }
+
+    /** Scenarios for a class loader that cannot unpack zstd-jni while {@code full} holds. */
+    public static final class FullDisk {
+        static final Options OPTIONS =
+                Options.defaults().compression(Compression.ZSTD).mergePolicy(MergePolicy.manual());
+        private static final byte[] KEY = {0};
+
+        public static void onlyCompressedReadsFail(Path path, AtomicReference<BooleanSupplier> full) {
+            Stave.openReadOnly(path).close();
+            try (Stave store = Stave.open(path, OPTIONS)) {
+                assertTrue(store.health().describe().contains("zstd-jni"));
+                assertThrows(CompressionUnavailableException.class, () -> store.get(KEY));
+                store.delete(new byte[] {1});
+                store.put(new byte[] {2}, new byte[500]);
+                assertThrows(StoreFullException.class, store::merge); // the new value stays uncompressed
+                assertTrue(store.stats().segments().stream().allMatch(segment -> segment.deadBytes() == 0));
+                assertArrayEquals(new byte[500], store.get(new byte[] {2}));
+
+                full.set(() -> false);
+                assertFalse(store.merge().isEmpty());
+                assertArrayEquals(new byte[1000], store.get(KEY));
+                assertEquals(2, store.stats().keys());
+                assertFalse(store.health().describe().contains("zstd-jni"));
+            }
+        }
+
+        public static void firstReadUsesTheReserve(Path path, AtomicReference<BooleanSupplier> full)
+                throws IOException {
+            SimulatedDirectory disk = copy(path, 64 << 20);
+            try (Stave store = Engine.open(disk, OPTIONS, true)) {
+                int reserve = reserveLength(disk);
+                full.set(() -> reserveLength(disk) > reserve - (1 << 20));
+                assertArrayEquals(new byte[1000], store.get(KEY));
+            }
+        }
+
+        public static void smallReserveIsKeptForDeletes(Path path, AtomicReference<BooleanSupplier> full)
+                throws IOException {
+            SimulatedDirectory disk = copy(path, 8 << 20);
+            try (Stave store = Engine.open(disk, OPTIONS, true)) {
+                int reserve = reserveLength(disk);
+                assertThrows(CompressionUnavailableException.class, () -> store.get(KEY));
+                assertEquals(reserve, reserveLength(disk));
+                full.set(() -> false);
+                assertArrayEquals(new byte[1000], store.get(KEY));
+            }
+        }
+
+        private static int reserveLength(SimulatedDirectory disk) {
+            return assertDoesNotThrow(() -> disk.content("RESERVE")).length;
+        }
+
+        private static SimulatedDirectory copy(Path path, long capacity) throws IOException {
+            SimulatedDirectory disk = new SimulatedDirectory();
+            disk.capacity(capacity);
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(path, "{MANIFEST,0*}")) {
+                for (Path file : files) {
+                    try (WritableFile copy = disk.create(file.getFileName().toString())) {
+                        copy.write(ByteBuffer.wrap(Files.readAllBytes(file)), 0);
+                    }
+                }
+            }
+            return disk;
+        }
     }
 
     /** Renames a method that zstd-jni 1.5.2-1 lacks. */

@@ -5,6 +5,7 @@ import io.stave.StoreHealth;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.disk.DiskSpace;
+import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
@@ -43,6 +44,10 @@ final class HealthReport {
         List<String> problems = new ArrayList<>();
         reportFailure(problems);
         DiskRoom room = room(problems);
+        if (ZstdLibrary.deferred() && segments.list().stream().anyMatch(Segment::isCompressed)) {
+            problems.add("There was no room to unpack zstd-jni, so reads of compressed values in " + store
+                    + " may fail. Free up space in the temporary directory; the next such read retries.");
+        }
         problems.addAll(errorHandler.recoverable().messages());
         reportDamage(problems);
         boolean writable = !errorHandler.failed() && !errorHandler.recoverable().failing(Work.WRITES);

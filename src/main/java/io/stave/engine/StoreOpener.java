@@ -1,7 +1,6 @@
 package io.stave.engine;
 
 import io.stave.Compression;
-import io.stave.CompressionUnavailableException;
 import io.stave.Keydir;
 import io.stave.KeydirUnavailableException;
 import io.stave.Options;
@@ -11,7 +10,6 @@ import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.disk.Reserve;
 import io.stave.engine.format.compression.Dictionary;
-import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.recovery.Recovery;
@@ -47,16 +45,6 @@ public final class StoreOpener {
     /** Throws if the options need an optional dependency that cannot be loaded. */
     static void checkDependencies(Options options) {
         KeydirHandle.check(options.keydir());
-        try {
-            checkCompression(options);
-        } catch (CompressionUnavailableException e) {
-            if (!ZstdLibrary.failedToUnpack(e)) { // that is retried once the store is locked
-                throw e;
-            }
-        }
-    }
-
-    private static void checkCompression(Options options) {
         if (options.compression() == Compression.ZSTD) {
             Dictionary.requireLibrary("The options select Compression.ZSTD");
         }
@@ -74,7 +62,7 @@ public final class StoreOpener {
             }
             lock = StoreLock.acquire(directory);
             Reserve reserve = Reserve.open(directory);
-            Recovery.Recovered recovered = recoverWithRoomForZstd(context, reserve);
+            Recovery.Recovered recovered = recover(context, reserve);
             components = new StoreComponents(context, lock, reserve, recovered);
             start(components, recovered, context.options());
             if (context.options().keepChanges() != null) {
@@ -91,25 +79,8 @@ public final class StoreOpener {
         }
     }
 
-    /** If zstd-jni can be unpacked nowhere, the reserve makes room. Recovery loads it before it changes anything. */
-    private static Recovery.Recovered recoverWithRoomForZstd(StoreContext context, Reserve reserve) throws IOException {
-        try {
-            return recover(context, reserve);
-        } catch (CompressionUnavailableException e) {
-            if (!ZstdLibrary.failedToUnpack(e)) {
-                throw e;
-            }
-            boolean freed = reserve.shrink(ZstdLibrary.UNPACKED_BYTES);
-            if (!ZstdLibrary.tryUnpackInto(context.directory().path()) && !freed) {
-                throw e;
-            }
-            return recover(context, reserve);
-        }
-    }
-
     private static Recovery.Recovered recover(StoreContext context, Reserve reserve) throws IOException {
         Options options = context.options();
-        checkCompression(options);
         try {
             return new Recovery(
                             context.directory(),
@@ -132,6 +103,7 @@ public final class StoreOpener {
     /** Starts background work. */
     private static void start(StoreComponents components, Recovery.Recovered recovered, Options options) {
         components.space.refill();
+        components.space.offerRoomForZstd();
         components.sealer.cleanUpAfterOpen(recovered.left(), recovered.withoutHint());
         components.load.start(new LoadCompletion(components, recovered));
         boolean deferred = components.load.isDeferred();

@@ -31,6 +31,10 @@ public final class RecoverableErrors {
                 "merging in the background failed",
                 "It will be retried, and no space is reclaimed until then; check the disk",
                 "merging in the background works again"),
+        CONVERSION(
+                "applying the compression setting has stalled",
+                "Garbage is still reclaimed; free disk space",
+                "applying the compression setting is no longer stalled"),
         HINTS(
                 "hints cannot be written",
                 "Nothing is lost, but the next open has to scan those segments; check whether the disk is full",

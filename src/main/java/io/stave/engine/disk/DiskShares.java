@@ -14,7 +14,7 @@ import java.util.List;
  * @param hints for hints that have yet to be written
  * @param hintInFlight for the hint that is being written for a sealed segment
  * @param margin for partially filled blocks and the STATS file
- * @param library for zstd-jni, which the next open of a compressed store may have to unpack on this volume
+ * @param library for zstd-jni, which the first read of a compressed value may have to unpack on this volume
  */
 record DiskShares(long merge, long deletes, long hints, long hintInFlight, long margin, long library) {
 

@@ -4,11 +4,14 @@ import io.stave.DiskRoom;
 import io.stave.StoreFullException;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.StoreLog;
+import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.LiveSegments;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Disk space admission control. Keeps headroom for merges and deletes, so that a full store can always be emptied (I8).
@@ -53,6 +56,7 @@ public final class DiskSpace {
     private final EventDispatcher events;
     private final StoreLog logger;
     private final MergeSpace round;
+    private final ZstdLibrary.Lender lender = this::lendToZstd;
 
     /** Bytes that may be appended before free space is checked again. */
     private long credit;
@@ -356,6 +360,20 @@ public final class DiskSpace {
         return lends(file.shrinkForManifest(segments.list().size() + 1));
     }
 
+    /** If zstd-jni could not be unpacked, lets a read use its share of the reserve, until {@link #close}. */
+    public void offerRoomForZstd() {
+        if (ZstdLibrary.deferred()) {
+            ZstdLibrary.addLender(lender);
+        }
+    }
+
+    private @Nullable Path lendToZstd() {
+        DiskShares shares = shares();
+        long spare = Math.min(shares.library(), file.bytes() - shares.merge() - shares.deletes());
+        boolean freed = spare > 0 && lends(file.shrink(spare));
+        return freed || roomForOptionalFile(ZstdLibrary.UNPACKED_BYTES) ? directory.path() : null;
+    }
+
     /** Deletes the reserve file, and returns whether that freed any space. */
     public boolean release() {
         return lends(file.release());
@@ -409,6 +427,7 @@ public final class DiskSpace {
 
     /** Closes the reserve file without deleting it. */
     public void close() {
+        ZstdLibrary.removeLender(lender);
         file.close();
     }
 }

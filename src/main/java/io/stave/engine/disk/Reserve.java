@@ -107,7 +107,7 @@ public final class Reserve {
     }
 
     /** Truncates the file by at least {@code bytes}, or deletes it. Returns whether any space was freed. */
-    public synchronized boolean shrink(long bytes) {
+    synchronized boolean shrink(long bytes) {
         if (length == 0) {
             return false;
         }

@@ -41,7 +41,7 @@ public final class NoSpaceException extends FileSystemException {
      * Whether an operating system message means that there is no space. Java exposes only the localized text, not the
      * error code.
      */
-    static boolean isNoSpace(@Nullable String reason) {
+    public static boolean isNoSpace(@Nullable String reason) {
         return reason != null && isNoSpace(reason, localText());
     }
 
@@ -50,7 +50,7 @@ public final class NoSpaceException extends FileSystemException {
         return text.contains("no space left on device")
                 || text.contains("not enough space")
                 || QUOTA.matcher(reason).find()
-                || reason.equals(localText);
+                || (localText != null && reason.endsWith(localText));
     }
 
     /**

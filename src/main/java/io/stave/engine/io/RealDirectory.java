@@ -357,11 +357,16 @@ public final class RealDirectory implements StoreDirectory {
     @Override
     public long usableBytes() throws IOException {
         ensureOpen();
-        long usable = pinned.use("", reached -> reached.toFile().getUsableSpace());
+        long usable = pinned.use("", RealDirectory::usableBytesAt);
         if (usable == 0) {
             totalBytes(); // 0 can also mean an error, which this call reports
         }
         return usable;
+    }
+
+    /** Returns the usable space on the volume of {@code path}, or 0 if it is unknown. */
+    public static long usableBytesAt(Path path) {
+        return path.toFile().getUsableSpace();
     }
 
     @Override

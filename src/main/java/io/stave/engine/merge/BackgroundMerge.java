@@ -317,12 +317,23 @@ public final class BackgroundMerge {
                 .toList();
         if (plan.isEmpty()) {
             withoutGain.clear();
-            return untilNextExclusionEnds();
+            return Math.min(untilNextExclusionEnds(), reportConversion());
         }
         lastThreads = threads;
         stalledAtLastRound = controller.totalNanos();
         MergeCounters unused = round(plan, threads);
         return 0;
+    }
+
+    /** Reports whether conversion is stalled, and returns when to retry: nothing signals that space was freed. */
+    private long reportConversion() {
+        IOException stall = unreadable.isEmpty() ? inputs.conversionStall() : null;
+        if (stall == null) {
+            errorHandler.recoverable().succeeded(Work.CONVERSION);
+            return Worker.UNTIL_WOKEN;
+        }
+        errorHandler.recoverable().failed(Work.CONVERSION, stall);
+        return MAX_BACKOFF_NANOS;
     }
 
     /**

@@ -5,6 +5,7 @@ import io.stave.Options;
 import io.stave.engine.common.Worker;
 import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.format.compression.Dictionary;
+import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.log.WriteContext;
 import io.stave.engine.merge.RoundEncoding.Growth;
@@ -109,7 +110,7 @@ public final class CompressionPolicy {
 
     /** Keeps each input's dictionary, so that no record grows. Uncompressed inputs get at most the empty one. */
     RoundEncoding verbatim(List<Segment> inputs) throws UnmergeableSegmentException {
-        Dictionary fallback = compresses() ? Dictionary.EMPTY : null;
+        Dictionary fallback = compresses() && !ZstdLibrary.deferred() ? Dictionary.EMPTY : null;
         RoundEncoding round = new RoundEncoding(Growth.IMPOSSIBLE);
         for (Segment input : inputs) {
             round.add(List.of(input), input.isCompressed() ? dictionaries.of(input) : fallback, null);

@@ -6,6 +6,8 @@ import io.stave.engine.disk.DiskPressure;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.disk.SegmentSizing;
+import io.stave.engine.format.compression.ZstdLibrary;
+import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.log.WriteContext;
 import io.stave.engine.segments.ChangeRetention;
 import io.stave.engine.segments.LiveSegments;
@@ -22,6 +24,7 @@ import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,12 +95,10 @@ public final class MergeInputs {
     /** Returns about one segment's worth of segments in the wrong encoding, as far as half of the free space allows. */
     private List<Segment> nextToConvert(LongFunction<@Nullable String> refused) throws IOException {
         boolean compress = compression.compresses();
-        List<Segment> waiting = segments.list().stream()
-                .filter(segment -> segment.state() == Segment.State.SEALED && !segment.damaged())
-                .filter(segment -> CompressionPolicy.needsConversion(segment, compress))
+        List<Segment> waiting = unconverted(compress)
                 .filter(segment -> refused.apply(segment.id()) == null)
                 .toList();
-        if (waiting.isEmpty() || (!compress && pressure() != DiskPressure.NONE)) {
+        if (waiting.isEmpty() || lacksZstd() || (!compress && pressure() != DiskPressure.NONE)) {
             return List.of();
         }
         long budget = compress ? space.roomForCopies() / 2 : roomToDecompress();
@@ -111,6 +112,33 @@ public final class MergeInputs {
             }
         }
         return round;
+    }
+
+    private Stream<Segment> unconverted(boolean compress) {
+        return segments.list().stream()
+                .filter(segment -> segment.state() == Segment.State.SEALED && !segment.damaged())
+                .filter(segment -> CompressionPolicy.needsConversion(segment, compress));
+    }
+
+    /** Returns why conversion is stalled, or null if it is not. Valid only if there is no round to run. */
+    @Nullable
+    NoSpaceException conversionStall() {
+        boolean compress = compression.compresses();
+        if (compress && !ZstdLibrary.deferred()) {
+            return null;
+        }
+        String reason = ZstdLibrary.deferred() ? "no room to unpack zstd-jni" : "no room to decompress it";
+        return unconverted(compress)
+                .findFirst()
+                .map(segment -> new NoSpaceException(segment.name(), reason))
+                .orElse(null);
+    }
+
+    /** Whether merges must copy verbatim because zstd-jni is not loaded. Retries the load unless space is low. */
+    boolean lacksZstd() throws IOException {
+        return ZstdLibrary.deferred()
+                && (compression.compresses() || CompressionPolicy.anyCompressed(segments.list()))
+                && (space.pressure() != DiskPressure.NONE || !ZstdLibrary.retry());
     }
 
     private long roomToDecompress() throws IOException {
@@ -130,6 +158,9 @@ public final class MergeInputs {
             throws IOException {
         boolean background = remaining == null;
         if (compression.compresses()) {
+            if (ZstdLibrary.deferred()) { // the setting became ready after the caller checked
+                return compression.verbatim(round);
+            }
             try {
                 return compression.compressed(store, round, remaining, ensureOpen);
             } catch (UncheckedIOException e) {

@@ -159,6 +159,7 @@ public final class Merger {
             }
             if (chosen == null && merged.unreadable.isEmpty()) {
                 errorHandler.recoverable().succeeded(Work.MERGES);
+                errorHandler.recoverable().succeeded(Work.CONVERSION);
             }
             count(merged);
         } catch (NoSpaceException e) {
@@ -185,6 +186,9 @@ public final class Merger {
         List<Segment> remainder = inputs.toRewrite(merged.notRecoded);
         merged.notRecoded.clear();
         reclaimer.await();
+        if (!remainder.isEmpty() && inputs.lacksZstd()) {
+            throw new NoSpaceException(remainder.get(0).name(), "zstd-jni cannot be unpacked to recode it");
+        }
         runAll(remainder, merged);
         if (!merged.notRecoded.isEmpty()) {
             throw new NoSpaceException(
@@ -284,7 +288,7 @@ public final class Merger {
 
     /**
      * Merges these inputs. The round restarts without an input that is damaged or unreadable, and as a verbatim copy if
-     * it exceeds its {@link OutputBudget}.
+     * it exceeds its {@link OutputBudget}. Without zstd-jni it is verbatim from the start.
      *
      * @param remaining the unmerged inputs of a manual merge, or null in the background
      */
@@ -296,7 +300,7 @@ public final class Merger {
             int threads)
             throws IOException {
         List<Segment> sound = new ArrayList<>(planned);
-        boolean verbatim = false;
+        boolean verbatim = inputs.lacksZstd();
         while (!sound.isEmpty()) {
             ensureOpen();
             try {

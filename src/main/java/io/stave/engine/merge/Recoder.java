@@ -2,6 +2,7 @@ package io.stave.engine.merge;
 
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.compression.ValueCompressor;
+import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.format.segment.CompressedRecords;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
@@ -33,7 +34,7 @@ final class Recoder implements AutoCloseable {
     /** {@code dictionary} is that of the output, or null if the output is uncompressed. */
     Recoder(@Nullable Dictionary dictionary) {
         this.dictionary = dictionary;
-        this.compressor = dictionary == null ? null : dictionary.newCompressor();
+        this.compressor = dictionary == null || ZstdLibrary.deferred() ? null : dictionary.newCompressor();
     }
 
     /**

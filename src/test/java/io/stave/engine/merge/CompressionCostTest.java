@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Compression;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.SegmentStats;
@@ -13,6 +14,7 @@ import io.stave.Stave;
 import io.stave.StoreFullException;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
+import io.stave.engine.common.Worker;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Operation;
@@ -23,6 +25,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -293,6 +296,29 @@ class CompressionCostTest extends CompressedStores {
             List.copyOf(expected.keySet()).subList(0, 600).forEach(key -> delete(store, key));
             assertFalse(message.contains("write was undone"), message);
         }
+    }
+
+    @Test
+    void stalledDecompressionIsReportedAndRetried() {
+        createKinds(10);
+        capacity = 1 << 20;
+        try (Stave store = open(AUTOMATIC.compression(Compression.NONE))) {
+            assertTrue(workUntilIdle(store) != Worker.UNTIL_WOKEN);
+            assertTrue(store.health().describe().contains("stalled"), store.health()::describe);
+            directory.capacity(1L << 30);
+            workUntilIdle(store);
+            assertFalse(store.health().describe().contains("stalled"), store.health()::describe);
+            assertTrue(size(store) > capacity);
+        }
+    }
+
+    /** Returns the delay until the next pass. */
+    private static long workUntilIdle(Stave store) {
+        return LongStream.generate(StoreInternals.backgroundMerge(store)::work)
+                .limit(200)
+                .filter(delay -> delay != 0)
+                .findFirst()
+                .orElseThrow();
     }
 
     @Test

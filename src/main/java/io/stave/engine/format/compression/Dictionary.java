@@ -82,13 +82,13 @@ public final class Dictionary {
     }
 
     /**
-     * Loads zstd-jni and its native library.
+     * Loads zstd-jni and its native library, or defers that if the disk is full; see {@link ZstdLibrary}.
      *
      * @param reason why it is needed, for the error message
-     * @throws CompressionUnavailableException if that fails
+     * @throws CompressionUnavailableException on any other failure
      */
     public static void requireLibrary(String reason) {
-        ZstdLibrary.require(reason);
+        ZstdLibrary.requireOrDefer(reason);
     }
 
     /** Returns a copy of this trained dictionary, whose id names the segment that holds all its samples. */
@@ -130,7 +130,7 @@ public final class Dictionary {
     public void decompress(byte[] source, int offset, int length, byte[] target) throws DataFormatException {
         ZstdDecompressor known = decompressor;
         if (known == null) {
-            requireLibrary("A value is compressed"); // tools read segments without opening the store
+            ZstdLibrary.require("A value is compressed");
             known = new ZstdDecompressor(content); // a race only creates garbage
             decompressor = known;
         }
