@@ -17,7 +17,6 @@ import java.util.function.LongConsumer;
 record MergeContext(
         WriteContext store,
         KeydirUpdater keydirUpdater,
-        Writeback writeback,
         long now,
         long retainAfter,
         RoundEncoding encoding,

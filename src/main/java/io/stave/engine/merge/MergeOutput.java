@@ -13,25 +13,18 @@ import io.stave.engine.segments.SegmentWriter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Writes one output segment of a merge and collects its hint entries. Not thread-safe. */
 final class MergeOutput implements Closeable {
 
-    /** The bytes written between two early fsyncs, unless the disk is slower than the merge. */
-    static final int WRITEBACK_BYTES = 8 << 20;
-
     private final DiskSpace space;
     private final OutputBudget budget;
-    private final Writeback writeback;
     private final SegmentWriter segment;
     private final HintBuffer hint;
     private long hintBytes;
     private long records;
     private boolean distinctKeys = true;
-    private long nextWriteback = WRITEBACK_BYTES;
-    private CompletableFuture<?> earlySync = Writeback.NONE;
 
     /**
      * A finished output.
@@ -56,7 +49,6 @@ final class MergeOutput implements Closeable {
         WriteContext store = context.store();
         this.space = store.space();
         this.budget = context.budget();
-        this.writeback = context.writeback();
         this.hint = hint;
         this.segment = SegmentWriter.create(
                 store.directory(), store.manifestEditor().storeId(), id, expected, dictionary, this::write);
@@ -67,10 +59,6 @@ final class MergeOutput implements Closeable {
         budget.reserve(bytes);
         file.write(copies, position);
         space.round().copied(bytes);
-        if (position >= nextWriteback && earlySync.isDone()) {
-            nextWriteback = position + WRITEBACK_BYTES;
-            earlySync = writeback.start(file::force);
-        }
     }
 
     long length() {
@@ -106,10 +94,8 @@ final class MergeOutput implements Closeable {
         return new Finished(segment.finish(), hintBytes, records, distinctKeys, hint);
     }
 
-    /** Waits for an early fsync, which needs the open file and whose failure must prevent the commit (I8). */
     @Override
     public void close() throws IOException {
-        earlySync.join();
         segment.close();
     }
 }

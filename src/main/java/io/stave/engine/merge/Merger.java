@@ -82,7 +82,6 @@ public final class Merger {
     private final DiskSpace space;
     private final EventDispatcher events;
     private final StoreLog logger;
-    private final Writeback writeback;
 
     private final ReentrantLock merging = new ReentrantLock();
     private volatile boolean closed;
@@ -118,7 +117,6 @@ public final class Merger {
         this.space = store.space();
         this.events = store.events();
         this.logger = new StoreLog(directory.path());
-        this.writeback = new Writeback(store);
     }
 
     /** Merges the chosen segments, or all if {@code chosen} is null. */
@@ -283,7 +281,6 @@ public final class Merger {
         closed = true;
         merging.lock();
         merging.unlock();
-        writeback.close();
     }
 
     /**
@@ -362,7 +359,6 @@ public final class Merger {
         MergeContext context = new MergeContext(
                 store,
                 keydirUpdater,
-                writeback,
                 clock.forDropping(),
                 inputs.retainAfter(),
                 encoding,
