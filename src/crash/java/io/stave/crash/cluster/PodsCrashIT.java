@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.stave.crash.support.Namespace;
 import io.stave.crashtest.runner.Jvm;
 import io.stave.crashtest.runner.Scratch;
+import java.io.Closeable;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -20,11 +21,12 @@ class PodsCrashIT {
         String skipReason = Namespace.skipReason(List.of("ip", "tc", "nsenter", "bash"));
         assumeTrue(skipReason == null, "SKIPPED: " + skipReason);
         Scratch scratch = Scratch.create("pods");
-        try (Jvm scenario = Jvm.start(
-                Namespace.MACHINE,
-                PodsScenario.class,
-                List.of(),
-                List.of(scratch.path().toString()))) {
+        try (Closeable unused = Scenarios.lockForLargeScenario();
+                Jvm scenario = Jvm.start(
+                        Namespace.MACHINE,
+                        PodsScenario.class,
+                        List.of(),
+                        List.of(scratch.path().toString()))) {
             int exit = scenario.join(Duration.ofMinutes(20));
             System.out.println(scenario.output());
             assertEquals(0, exit, () -> "evidence in " + scratch.path());

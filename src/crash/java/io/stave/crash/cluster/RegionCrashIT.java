@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.stave.crash.support.Namespace;
 import io.stave.crashtest.runner.Jvm;
 import io.stave.crashtest.runner.Scratch;
+import java.io.Closeable;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -23,11 +24,12 @@ class RegionCrashIT {
         String skipReason = Namespace.skipReason(List.of("ip", "tc", "nsenter"));
         assumeTrue(skipReason == null, "SKIPPED: " + skipReason);
         Scratch scratch = Scratch.create("regions");
-        try (Jvm scenario = Jvm.start(
-                Namespace.MACHINE,
-                RegionScenario.class,
-                List.of(),
-                List.of(scratch.path().toString()))) {
+        try (Closeable unused = Scenarios.lockForLargeScenario();
+                Jvm scenario = Jvm.start(
+                        Namespace.MACHINE,
+                        RegionScenario.class,
+                        List.of(),
+                        List.of(scratch.path().toString()))) {
             int exit = scenario.join(TIMEOUT);
             System.out.println(scenario.output());
             assertEquals(0, exit, () -> "evidence in " + scratch.path());

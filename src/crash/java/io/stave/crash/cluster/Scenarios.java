@@ -5,6 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.crash.support.Namespace;
 import io.stave.crashtest.runner.Jvm;
 import io.stave.crashtest.runner.Scratch;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -25,6 +30,22 @@ final class Scenarios {
     /** Why a scenario cannot get its own network and disks, or null if it can. */
     static @Nullable String skipReason() throws Exception {
         return Namespace.skipReason(TOOLS);
+    }
+
+    /**
+     * Waits until no other test JVM runs a large scenario, and returns the lock. Three clusters at once starve two
+     * cores so badly that a node cannot start within its timeout.
+     */
+    static Closeable lockForLargeScenario() throws IOException {
+        FileChannel file = FileChannel.open(
+                Path.of("target", "large-scenario.lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        try {
+            file.lock();
+            return file;
+        } catch (IOException e) {
+            file.close();
+            throw e;
+        }
     }
 
     /** Parses a scenario's {@code name=value} arguments. */
