@@ -14,19 +14,13 @@ public final class TestThreads {
     public final EngineSettings settings =
             new EngineSettings(new Scheduler(this::create), EngineSettings.DEFAULT.eagerKeys());
 
-    private Thread create(Runnable body) {
-        Thread thread = new Thread(body) {
-            @Override
-            public void start() {
-                synchronized (started) {
-                    if (alive().size() >= limit) {
-                        throw new OutOfMemoryError("unable to create native thread, says this test");
-                    }
-                    started.add(this);
-                    super.start();
-                }
-            }
-        };
+    /** Fails here and not in {@code Thread.start}, which executors bypass from Java 21 on. */
+    private synchronized Thread create(Runnable body) {
+        if (alive().size() >= limit) {
+            throw new OutOfMemoryError("unable to create native thread, says this test");
+        }
+        Thread thread = new Thread(body);
+        started.add(thread);
         thread.setDaemon(true);
         return thread;
     }
@@ -37,6 +31,8 @@ public final class TestThreads {
     }
 
     public List<Thread> alive() {
-        return started.stream().filter(Thread::isAlive).toList();
+        return started.stream()
+                .filter(thread -> thread.getState() != Thread.State.TERMINATED)
+                .toList();
     }
 }
