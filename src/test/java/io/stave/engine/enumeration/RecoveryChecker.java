@@ -12,6 +12,7 @@ import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.common.EngineSettings;
+import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
@@ -137,7 +138,11 @@ final class RecoveryChecker {
         assertEquals(List.of(), directory.leaks());
         try (Stave store = open(directory.afterCrash(CrashState.syncedOnly()))) {
             assertEquals(decided, StoreModel.contents(store), () -> "after rebuilding the MANIFEST: " + plan);
-            checkClean(store);
+            // Chronicle Map may still scan once, because a repair's hints tell keys apart only by fingerprint.
+            assertEquals(List.of(), store.recoveryReport().hintsRejected());
+            for (SegmentStats segment : store.stats().segments()) {
+                assertTrue(directory.exists(HintFile.name(segment.id())));
+            }
         }
     }
 
