@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.stave.TestDepth;
+import java.io.Closeable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -60,8 +61,10 @@ class ClusterCrashIT {
                 usual == SAMPLE && minutes > 0
                         ? "any"
                         : usual.stream().map(Enum::name).collect(Collectors.joining(",")));
-        assertEquals(
-                "", run(false, "faults=" + faults, "minutes=" + minutes, "release=" + release, "steady=" + steady));
+        try (Closeable unused = Scenarios.lockForLargeScenario()) {
+            assertEquals(
+                    "", run(false, "faults=" + faults, "minutes=" + minutes, "release=" + release, "steady=" + steady));
+        }
     }
 
     /** Each seeded bug, with the faults that expose it. */

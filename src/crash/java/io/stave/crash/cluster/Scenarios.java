@@ -33,7 +33,7 @@ final class Scenarios {
     }
 
     /**
-     * Waits until no other test JVM runs a large scenario, and returns the lock. Three clusters at once starve two
+     * Waits until no other test JVM runs a large scenario, and returns the lock. Several clusters at once starve two
      * cores so badly that a node cannot start within its timeout.
      */
     static Closeable lockForLargeScenario() throws IOException {
