@@ -87,11 +87,24 @@ final class DamageChecker {
         SimulatedDirectory disk = store.disk();
         try (ReadOnlyStave open =
                 ReadOnlyEngine.open(guarded(disk), StoreImageBuilder.OPTIONS, EngineSettings.INLINE.withEagerKeys(0))) {
-            int unused = state(ObservedState.of(open, image.keys()));
+            ObservedState observed = ObservedState.of(open, image.keys());
+            // If a segment and its hint are both damaged, a lookup cannot prove that a key is absent either.
+            observed.damaged()
+                    .entrySet()
+                    .removeIf(failed ->
+                            !image.contents().containsKey(failed.getKey()) && isDamagedWithItsHint(failed.getValue()));
+            int unused = state(observed);
         } catch (StaveException e) {
             checkRefusal(e);
         }
         require(disk.leaks().isEmpty(), "not released: " + disk.leaks());
+    }
+
+    private boolean isDamagedWithItsHint(StaveException e) {
+        return e instanceof CorruptionException damage
+                && damage.file().endsWith(".seg")
+                && touched.contains(damage.file())
+                && touched.contains(damage.file().replace(".seg", ".hint"));
     }
 
     /**
