@@ -31,6 +31,7 @@ import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.io.FileErrors;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.RealDirectory;
+import io.stave.engine.io.SelectiveCheckpoints;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.range.Timeline;
@@ -48,11 +49,13 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** The implementation of {@link Stave}. It validates arguments and delegates to the {@link StoreComponents}. */
-public final class Engine extends AbstractStoreReader implements Stave {
+public final class Engine extends AbstractStoreReader implements Stave, SelectiveCheckpoints {
 
     final StoreComponents components;
     private final StoreCloser closer;
@@ -350,18 +353,24 @@ public final class Engine extends AbstractStoreReader implements Stave {
 
     @Override
     public CheckpointReport checkpoint(Path path) {
-        return checkpoint(path, true);
+        return takeCheckpoint(path, target -> components.checkpoints.take(target, true));
+    }
+
+    @Override
+    public void checkpoint(Path path, Predicate<Path> verify) {
+        var unused = takeCheckpoint(
+                path, target -> components.checkpoints.take(target, true, name -> verify.test(path.resolve(name))));
     }
 
     @Override
     public CheckpointReport checkpointCopy(Path path) {
-        return checkpoint(path, false);
+        return takeCheckpoint(path, target -> components.checkpoints.take(target, false));
     }
 
-    private CheckpointReport checkpoint(Path path, boolean link) {
+    private CheckpointReport takeCheckpoint(Path path, Function<StoreDirectory, CheckpointReport> take) {
         ensureOpen();
         try (StoreDirectory target = RealDirectory.create(path)) {
-            return components.errorHandler.reporting(() -> components.checkpoints.take(target, link));
+            return components.errorHandler.reporting(() -> take.apply(target));
         } catch (IOException e) {
             throw new StoreIOException("cannot use the directory " + path + ": " + FileErrors.describe(e), e);
         }

@@ -22,7 +22,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +49,10 @@ public final class Checkpoints {
     private final BackgroundErrorHandler errorHandler;
 
     private final ReentrantLock oneAtATime = new ReentrantLock();
+
+    /** Read-locked by each running checkpoint. */
+    private final ReadWriteLock running = new ReentrantReadWriteLock();
+
     private volatile boolean closed;
 
     public Checkpoints(
@@ -77,22 +84,36 @@ public final class Checkpoints {
      * @throws StoreFailedException if the store has stopped, or stops because the fsync fails
      */
     public CheckpointReport take(StoreDirectory target, boolean link) {
+        oneAtATime.lock();
+        try {
+            return take(target, link, name -> true);
+        } finally {
+            oneAtATime.unlock();
+        }
+    }
+
+    /**
+     * Writes a checkpoint concurrently with others, which must have different targets.
+     *
+     * @param verify selects the segments and hints to verify, by name
+     */
+    public CheckpointReport take(StoreDirectory target, boolean link, Predicate<String> verify) {
         long started = System.nanoTime();
         awaitKeydir.run(); // the live blobs are unknown until then
 
-        oneAtATime.lock();
+        running.readLock().lock();
         try (CheckpointTarget into = CheckpointTarget.open(target, manifestEditor.manifest())) {
             ensureOpen();
             Captured capture = capture();
             try (FilePin pin = capture.files) {
-                FileCopier copier = new FileCopier(directory, target, link, this::ensureOpen);
+                FileCopier copier = new FileCopier(directory, target, link, verify, this::ensureOpen);
                 return into.fill(content(capture), manifestEditor.manifest(), pin.version(), copier, started);
             }
         } catch (IOException e) {
             ensureOpen();
             throw Failures.translate("taking a checkpoint of " + directory.path() + " in " + target.path(), e);
         } finally {
-            oneAtATime.unlock();
+            running.readLock().unlock();
         }
     }
 
@@ -158,11 +179,11 @@ public final class Checkpoints {
         }
     }
 
-    /** Rejects new checkpoints, cancels a running one, and waits for it to end. */
+    /** Rejects new checkpoints, cancels running ones, and waits for them to end. */
     @SuppressWarnings("LockNotBeforeTry") // the lock is taken only to wait for its holder
     public void close() {
         closed = true;
-        oneAtATime.lock();
-        oneAtATime.unlock();
+        running.writeLock().lock();
+        running.writeLock().unlock();
     }
 }

@@ -20,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.function.Predicate;
 
 /** Links or copies sealed segments, hints and blobs between directories, and verifies the result. */
 final class FileCopier {
@@ -30,6 +31,7 @@ final class FileCopier {
     private final StoreDirectory source;
     private final StoreDirectory target;
     private final boolean link;
+    private final Predicate<String> verify;
     private final Runnable checkCancelled;
     private final ByteBuffer piece = ByteBuffer.allocate(PIECE);
 
@@ -44,6 +46,17 @@ final class FileCopier {
      * @param checkCancelled called frequently, including once per record; throws to cancel
      */
     FileCopier(StoreDirectory source, StoreDirectory target, boolean link, Runnable checkCancelled) {
+        this(source, target, link, name -> true, checkCancelled);
+    }
+
+    /** Creates a copier that verifies only the segments and hints whose names {@code verify} accepts. */
+    FileCopier(
+            StoreDirectory source,
+            StoreDirectory target,
+            boolean link,
+            Predicate<String> verify,
+            Runnable checkCancelled) {
+        this.verify = verify;
         this.source = source;
         this.target = target;
         this.link = link;
@@ -65,8 +78,10 @@ final class FileCopier {
             copied++;
             bytesCopied += segment.length();
         }
-        try (ReadableFile file = target.open(name)) {
-            SegmentVerifier.scan(file, segment, record -> checkCancelled.run());
+        if (verify.test(name)) {
+            try (ReadableFile file = target.open(name)) {
+                SegmentVerifier.scan(file, segment, record -> checkCancelled.run());
+            }
         }
         transferHint(segment);
     }
@@ -85,6 +100,9 @@ final class FileCopier {
                 copy(name, Long.MAX_VALUE);
             }
         } catch (NoSuchFileException e) {
+            return;
+        }
+        if (!verify.test(name)) {
             return;
         }
         try (HintReader hint = SegmentHint.open(target, segment)) {

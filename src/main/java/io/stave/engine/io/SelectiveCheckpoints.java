@@ -1,0 +1,19 @@
+package io.stave.engine.io;
+
+import java.nio.file.Path;
+import java.util.function.Predicate;
+
+/**
+ * A store whose checkpoints can skip verification, which is what makes them take time proportional to the data. It is
+ * in this package so that both the engine and replicas can depend on it.
+ */
+public interface SelectiveCheckpoints {
+
+    /**
+     * Takes a checkpoint like {@link io.stave.Stave#checkpoint}, without waiting for other checkpoints in progress.
+     *
+     * @param directory a new directory
+     * @param verify selects, by their path in that directory, the segments and hints to read and verify
+     */
+    void checkpoint(Path directory, Predicate<Path> verify);
+}
