@@ -1,5 +1,6 @@
 package io.stave.spring;
 
+import io.stave.Compression;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.stave.Durability;
 import io.stave.Options;
@@ -27,6 +28,7 @@ import org.springframework.context.annotation.Configuration;
  *
  * <ul>
  *   <li>{@code stave.durability} is {@code sync}, {@code os}, or an interval such as {@code 50ms}.
+ *   <li>{@code stave.compression} is {@code zstd} or {@code none}; see {@link Options#compression(Compression)}.
  *   <li>{@code stave.read-only=true} opens the store read-only, as a {@link ReadOnlyStave} bean.
  *   <li>All other settings come from the application's {@link Options} bean, if there is one.
  * </ul>
@@ -51,10 +53,16 @@ public final class StaveAutoConfiguration {
     Stave stave(
             @Value("${stave.directory}") String directory,
             @Value("${stave.durability:}") String durability,
+            @Value("${stave.compression:}") String compression,
             ObjectProvider<Options> options) {
         Options chosen = options.getIfAvailable(Options::defaults);
-        return Stave.open(
-                path(directory), durability.isEmpty() ? chosen : chosen.durability(parseDurability(durability)));
+        if (!durability.isEmpty()) {
+            chosen = chosen.durability(parseDurability(durability));
+        }
+        if (!compression.isEmpty()) {
+            chosen = chosen.compression(parseCompression(compression), chosen.compressionReady());
+        }
+        return Stave.open(path(directory), chosen);
     }
 
     @Bean
@@ -84,6 +92,14 @@ public final class StaveAutoConfiguration {
                             "stave.durability must be sync, os, or an interval from 1ms to 1h: " + text, e);
                 }
             }
+        };
+    }
+
+    private static Compression parseCompression(String text) {
+        return switch (text.toLowerCase(Locale.ROOT)) {
+            case "zstd" -> Compression.ZSTD;
+            case "none" -> Compression.NONE;
+            default -> throw new IllegalArgumentException("stave.compression must be zstd or none: " + text);
         };
     }
 

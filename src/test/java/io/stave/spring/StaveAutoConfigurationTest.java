@@ -13,6 +13,7 @@ import io.stave.Options;
 import io.stave.ReadOnlyStave;
 import io.stave.Stave;
 import io.stave.StaveReader;
+import io.stave.Codec;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.annotation.ImportCandidates;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.FilteredClassLoader;
@@ -117,6 +119,27 @@ class StaveAutoConfigurationTest {
             }
             assertEquals("stave.durability must be sync, os, or an interval from 1ms to 1h: fast", cause.getMessage());
         });
+    }
+
+    @Test
+    void compressionPropertyTurnsCompressionOnAndOff() {
+        withDirectory().withPropertyValues("stave.compression=ZSTD").run(context -> {
+            Stave store = context.getBean(Stave.class);
+            store.put(KEY, Codec.STRING.encode("green tea ".repeat(10_000)));
+            assertTrue(bytesAfterMerge(store) < 50_000);
+        });
+        withDirectory().run(context -> assertTrue(bytesAfterMerge(context.getBean(Stave.class)) < 50_000));
+        withDirectory()
+                .withPropertyValues("stave.compression=none")
+                .run(context -> assertTrue(bytesAfterMerge(context.getBean(Stave.class)) > 100_000));
+        withDirectory().withPropertyValues("stave.compression=lz4").run(context -> assertEquals(
+                "stave.compression must be zstd or none: lz4",
+                NestedExceptionUtils.getMostSpecificCause(context.getStartupFailure()).getMessage()));
+    }
+
+    private static long bytesAfterMerge(Stave store) {
+        store.merge();
+        return store.stats().space().liveBytes();
     }
 
     @Test
