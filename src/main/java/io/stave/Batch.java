@@ -19,7 +19,8 @@ import java.util.Objects;
  * <p>A batch is independent of any store: nothing is locked or written until {@link Stave#apply(Batch)}. Keys and
  * values are copied as they are added, so their arrays and buffers can be reused immediately. Applying a batch does not
  * consume it: it can be applied again, to any store, until {@link #clear()} empties it. Writes take effect in the order
- * they were added, so the last write to a key wins.
+ * they were added, so the last write to a key wins. A {@link KeySpace} or {@link TypedStave} argument supplies only the
+ * name of the space and the codecs, not the store.
  *
  * <p>{@link #bytes()} is limited to {@value Stave#MAX_BATCH_BYTES}. An operation that would exceed the limit is
  * rejected and leaves the batch unchanged. A batch occupies about {@code bytes()} of heap until it is cleared.
@@ -152,6 +153,42 @@ public final class Batch {
     }
 
     /**
+     * Adds a put in a key space, like {@link #put(byte[], byte[], WriteOptions)}.
+     *
+     * @since 0.5
+     */
+    public Batch put(KeySpace space, byte[] key, byte[] value, WriteOptions options) {
+        return put(space.key(key), value, options);
+    }
+
+    /**
+     * Adds a put in a key space, without an expiry.
+     *
+     * @since 0.5
+     */
+    public Batch put(KeySpace space, byte[] key, byte[] value) {
+        return put(space, key, value, WriteOptions.defaults());
+    }
+
+    /**
+     * Adds a put of a typed key, like {@link #put(byte[], byte[], WriteOptions)}.
+     *
+     * @since 0.5
+     */
+    public <K, V> Batch put(TypedStave<K, V> typed, K key, V value, WriteOptions options) {
+        return put(typed.space(), typed.keys().encode(key), typed.values().encode(value), options);
+    }
+
+    /**
+     * Adds a put of a typed key, without an expiry.
+     *
+     * @since 0.5
+     */
+    public <K, V> Batch put(TypedStave<K, V> typed, K key, V value) {
+        return put(typed, key, value, WriteOptions.defaults());
+    }
+
+    /**
      * Adds a delete. Unlike {@link Stave#delete(byte[])}, it is written and assigned a version even if the key is
      * absent.
      *
@@ -170,6 +207,24 @@ public final class Batch {
         bytes += length;
         count++;
         return this;
+    }
+
+    /**
+     * Adds a delete in a key space, like {@link #delete(byte[])}.
+     *
+     * @since 0.5
+     */
+    public Batch delete(KeySpace space, byte[] key) {
+        return delete(space.key(key));
+    }
+
+    /**
+     * Adds a delete of a typed key, like {@link #delete(byte[])}.
+     *
+     * @since 0.5
+     */
+    public <K> Batch delete(TypedStave<K, ?> typed, K key) {
+        return delete(typed.space(), typed.keys().encode(key));
     }
 
     /**
@@ -205,6 +260,24 @@ public final class Batch {
         bytes += length;
         conditions++;
         return this;
+    }
+
+    /**
+     * Adds a condition in a key space, like {@link #require(byte[], long)}.
+     *
+     * @since 0.5
+     */
+    public Batch require(KeySpace space, byte[] key, long expectedVersion) {
+        return require(space.key(key), expectedVersion);
+    }
+
+    /**
+     * Adds a condition on a typed key, like {@link #require(byte[], long)}.
+     *
+     * @since 0.5
+     */
+    public <K> Batch require(TypedStave<K, ?> typed, K key, long expectedVersion) {
+        return require(typed.space(), typed.keys().encode(key), expectedVersion);
     }
 
     /** {@return the number of puts and deletes} */

@@ -2,7 +2,10 @@ package io.stave;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.Objects;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 
 /**
  * Converts keys or values to and from bytes, for {@link Stave#typed} and {@link KeySpace#typed}.
@@ -88,6 +91,96 @@ public interface Codec<T> {
                 }
             }
         };
+    }
+
+    /**
+     * Creates a codec for composite keys of two components.
+     *
+     * <pre>{@code
+     * record OrderKey(String customer, long id) {}
+     *
+     * Codec<OrderKey> keys =
+     *         Codec.tuple(OrderKey::new, OrderKey::customer, Codec.STRING, OrderKey::id, Codec.LONG);
+     * }</pre>
+     *
+     * <p>Keys sort by their first component and then by the second, each in the order of its codec, and
+     * {@link TypedReader#prefix(Object, Codec)} matches whole components. A component may use any codec, including
+     * another tuple, and must not be null. The encoding is stable across releases. It holds no names or types, so
+     * stored keys can be read only with the same codecs in the same order.
+     *
+     * @param constructor creates a key from its components, which it must take in the order given here
+     * @param first returns the first component of a key
+     * @param firstCodec the codec of the first component
+     * @param second returns the second component of a key
+     * @param secondCodec the codec of the second component
+     * @param <T> the key type, usually a record
+     * @param <A> the type of the first component
+     * @param <B> the type of the second component
+     * @return the codec
+     * @since 0.5
+     */
+    static <T, A, B> Codec<T> tuple(
+            BiFunction<A, B, T> constructor,
+            Function<T, A> first,
+            Codec<A> firstCodec,
+            Function<T, B> second,
+            Codec<B> secondCodec) {
+        Objects.requireNonNull(constructor, "constructor");
+        Objects.requireNonNull(first, "first");
+        Objects.requireNonNull(second, "second");
+        return new TupleCodec<>(
+                List.of(firstCodec, secondCodec),
+                (out, value) -> {
+                    TupleCodec.write(out, firstCodec, first.apply(value));
+                    TupleCodec.write(out, secondCodec, second.apply(value));
+                },
+                in -> constructor.apply(TupleCodec.read(in, firstCodec), TupleCodec.read(in, secondCodec)));
+    }
+
+    /**
+     * Creates a codec for composite keys of three components, like {@link #tuple(BiFunction, Function, Codec, Function,
+     * Codec)}. For more, use a tuple as a component.
+     *
+     * @since 0.5
+     */
+    static <T, A, B, C> Codec<T> tuple(
+            TupleConstructor<A, B, C, T> constructor,
+            Function<T, A> first,
+            Codec<A> firstCodec,
+            Function<T, B> second,
+            Codec<B> secondCodec,
+            Function<T, C> third,
+            Codec<C> thirdCodec) {
+        Objects.requireNonNull(constructor, "constructor");
+        Objects.requireNonNull(first, "first");
+        Objects.requireNonNull(second, "second");
+        Objects.requireNonNull(third, "third");
+        return new TupleCodec<>(
+                List.of(firstCodec, secondCodec, thirdCodec),
+                (out, value) -> {
+                    TupleCodec.write(out, firstCodec, first.apply(value));
+                    TupleCodec.write(out, secondCodec, second.apply(value));
+                    TupleCodec.write(out, thirdCodec, third.apply(value));
+                },
+                in -> constructor.apply(
+                        TupleCodec.read(in, firstCodec),
+                        TupleCodec.read(in, secondCodec),
+                        TupleCodec.read(in, thirdCodec)));
+    }
+
+    /**
+     * Creates a key from three components, as the constructor of a record does.
+     *
+     * @param <A> the type of the first component
+     * @param <B> the type of the second component
+     * @param <C> the type of the third component
+     * @param <T> the key type
+     * @since 0.5
+     */
+    @FunctionalInterface
+    interface TupleConstructor<A, B, C, T> {
+        /** {@return the key with these components} */
+        T apply(A first, B second, C third);
     }
 
     /**

@@ -109,8 +109,8 @@ final class Codecs {
         }
     }
 
-    /** A codec with a fixed-length encoding. */
-    private record Fixed<T>(String what, int length, BiConsumer<ByteBuffer, T> put, Function<ByteBuffer, T> get)
+    /** A codec with a fixed-length encoding, which a {@link TupleCodec} stores without escaping. */
+    record Fixed<T>(String what, int length, BiConsumer<ByteBuffer, T> put, Function<ByteBuffer, T> get)
             implements Codec<T> {
         @Override
         public byte[] encode(T value) {

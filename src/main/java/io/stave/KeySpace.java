@@ -1,6 +1,5 @@
 package io.stave;
 
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * store.setExpiry(sessions.key(id), tomorrow);
- * store.apply(new Batch().put(orders.key(id), order).delete(carts.key(user)));    // spans two key spaces
  * }</pre>
  *
  * <p>Keys may be empty, and the name and zero byte count toward the limit of {@value Stave#MAX_KEY_LENGTH} bytes.
@@ -27,29 +25,25 @@ import org.jspecify.annotations.Nullable;
  *
  * @since 0.2
  */
-public final class KeySpace {
+public final class KeySpace implements KeySpaceReader {
 
     private final Stave store;
     private final String name;
-    private final byte[] prefix;
+    private final PrefixedReader reader;
 
-    private KeySpace(Stave store, String name, byte[] prefix) {
+    private KeySpace(Stave store, String name, PrefixedReader reader) {
         this.store = store;
         this.name = name;
-        this.prefix = prefix;
+        this.reader = reader;
     }
 
     static KeySpace named(Stave store, String name) {
-        if (name.isEmpty() || name.indexOf('\0') >= 0) {
-            throw new IllegalArgumentException("space name must not be empty or contain a NUL character");
-        }
-        byte[] characters = Codec.STRING.encode(name);
-        return new KeySpace(store, name, Arrays.copyOf(characters, characters.length + 1));
+        return new KeySpace(store, name, PrefixedReader.named(store, name));
     }
 
     /** Returns a space with an empty prefix, which covers the whole store. */
     static KeySpace all(Stave store) {
-        return new KeySpace(store, "", new byte[0]);
+        return new KeySpace(store, "", new PrefixedReader(store, new byte[0]));
     }
 
     /** {@return the name passed to {@link Stave#space}} */
@@ -59,31 +53,38 @@ public final class KeySpace {
 
     /** {@return a new array with the full key under which the store holds a key of this space} */
     public byte[] key(byte[] key) {
-        byte[] whole = Arrays.copyOf(prefix, prefix.length + key.length);
-        System.arraycopy(key, 0, whole, prefix.length, key.length);
-        return whole;
-    }
-
-    /** {@return the value of a key in a new array, or null if the key is absent} */
-    public byte @Nullable [] get(byte[] key) {
-        return store.get(key(key));
+        return reader.key(key);
     }
 
     /**
-     * Returns the values of several keys, like {@link Stave#getAll}.
+     * Returns this key space as a snapshot or another view sees it.
      *
-     * @param keys the keys, which may contain duplicates
-     * @return a new list with one value per key, in the same order, and null for absent keys
+     * @param view the view to read. If it belongs to another store, that store's space of the same name is read
+     * @return a reader that is valid until {@code view} is closed
      * @since 0.5
      */
-    public List<byte @Nullable []> getAll(List<byte[]> keys) {
-        return store.getAll(keys.stream().map(this::key).toList());
+    public KeySpaceReader in(ReadView view) {
+        return reader.in(view);
     }
 
-    /** {@return the value of a key with its version and a copy of the key, or null if the key is absent} */
+    @Override
+    public byte @Nullable [] get(byte[] key) {
+        return reader.get(key);
+    }
+
+    @Override
+    public List<byte @Nullable []> getAll(List<byte[]> keys) {
+        return reader.getAll(keys);
+    }
+
+    @Override
     public @Nullable Entry getEntry(byte[] key) {
-        Entry entry = store.getEntry(key(key));
-        return entry == null ? null : stripPrefix(entry);
+        return reader.getEntry(key);
+    }
+
+    @Override
+    public boolean contains(byte[] key) {
+        return reader.contains(key);
     }
 
     /**
@@ -117,6 +118,30 @@ public final class KeySpace {
     /** Calls {@link #delete(byte[], WriteOptions)} with the default options. */
     public long delete(byte[] key) {
         return delete(key, WriteOptions.defaults());
+    }
+
+    /**
+     * Sets the value of a key if it has the expected version, as {@link Stave#compareAndSet(byte[], long, byte[],
+     * WriteOptions)} does.
+     *
+     * @param key the key
+     * @param expectedVersion the version of the value to replace, or {@link Stave#NO_VERSION} if the key must be absent
+     * @param value the value
+     * @param options options for this write
+     * @return the version of this write, or {@link Stave#NO_VERSION} if it was not applied
+     * @since 0.5
+     */
+    public long compareAndSet(byte[] key, long expectedVersion, byte[] value, WriteOptions options) {
+        return store.compareAndSet(key(key), expectedVersion, value, options);
+    }
+
+    /**
+     * Calls {@link #compareAndSet(byte[], long, byte[], WriteOptions)} with the default options.
+     *
+     * @since 0.5
+     */
+    public long compareAndSet(byte[] key, long expectedVersion, byte[] value) {
+        return compareAndSet(key, expectedVersion, value, WriteOptions.defaults());
     }
 
     /**
@@ -176,31 +201,20 @@ public final class KeySpace {
         return new KeySpaceChanges(this, store.changes(key(prefix)));
     }
 
-    /**
-     * Returns the keys of this space between two bounds, like {@link StaveReader#range}.
-     *
-     * @param from the inclusive lower bound, or null for none
-     * @param to the exclusive upper bound, or null for none
-     * @return the range, which can be iterated in either direction
-     */
+    @Override
     public Range range(byte @Nullable [] from, byte @Nullable [] to) {
-        return new SpaceRange(store.range(from == null ? prefix : key(from), to == null ? end() : key(to)));
+        return reader.range(from, to);
     }
 
-    /**
-     * Returns the keys of this space that have a prefix, like {@link StaveReader#prefix}.
-     *
-     * @param prefix the prefix; empty for all keys
-     * @return the range, which can be iterated in either direction
-     */
+    @Override
     public Range prefix(byte[] prefix) {
-        return new SpaceRange(store.prefix(key(prefix)));
+        return reader.prefix(prefix);
     }
 
     /** {@return the number of keys in this space} Scans the keys, so it takes linear time. */
     public long size() {
         long size = 0;
-        try (Range.Cursor<byte[]> keys = store.prefix(prefix).keys()) {
+        try (Range.Cursor<byte[]> keys = store.prefix(key(new byte[0])).keys()) {
             while (keys.hasNext()) {
                 byte[] unused = keys.next();
                 size++;
@@ -218,7 +232,7 @@ public final class KeySpace {
      * @since 0.3
      */
     public long deleteRange(byte @Nullable [] from, byte @Nullable [] to) {
-        return store.deleteRange(from == null ? prefix : key(from), to == null ? end() : key(to));
+        return store.deleteRange(reader.lowerBound(from), reader.upperBound(to));
     }
 
     /**
@@ -234,7 +248,7 @@ public final class KeySpace {
 
     /** Deletes all keys of this space, like {@link Stave#deletePrefix(byte[])}. */
     public void clear() {
-        long unused = store.deletePrefix(prefix);
+        long unused = deletePrefix(new byte[0]);
     }
 
     /**
@@ -246,6 +260,7 @@ public final class KeySpace {
      * @param <V> the value type
      * @return the typed view
      */
+    @Override
     public <K, V> TypedStave<K, V> typed(Codec<K> keys, Codec<V> values) {
         return new TypedStave<>(store, this, keys, values);
     }
@@ -255,19 +270,6 @@ public final class KeySpace {
         return "KeySpace[" + name + "]";
     }
 
-    /**
-     * Returns the exclusive upper bound of this space, or null if it has none: the prefix with its final zero
-     * incremented.
-     */
-    private byte @Nullable [] end() {
-        if (prefix.length == 0) {
-            return null;
-        }
-        byte[] end = prefix.clone();
-        end[end.length - 1] = 1;
-        return end;
-    }
-
     @SuppressWarnings("ReferenceEquality")
     boolean belongsTo(Stave other) {
         return store == other;
@@ -275,39 +277,6 @@ public final class KeySpace {
 
     /** Removes the name of this space from a store key. */
     byte[] stripPrefix(byte[] whole) {
-        return prefix.length == 0 ? whole : Arrays.copyOfRange(whole, prefix.length, whole.length);
-    }
-
-    private Entry stripPrefix(Entry entry) {
-        return new Entry(stripPrefix(entry.key()), entry.value(), entry.version(), entry.expiry());
-    }
-
-    /** A range within this space that strips the space's prefix from the keys. */
-    private final class SpaceRange implements Range {
-        private final Range range;
-
-        SpaceRange(Range range) {
-            this.range = range;
-        }
-
-        @Override
-        public Range after(byte[] key) {
-            return new SpaceRange(range.after(key(key)));
-        }
-
-        @Override
-        public Range descending() {
-            return new SpaceRange(range.descending());
-        }
-
-        @Override
-        public Cursor<byte[]> keys() {
-            return new MappedCursor<>(range.keys(), KeySpace.this::stripPrefix, KeySpace.this::stripPrefix);
-        }
-
-        @Override
-        public Cursor<Entry> entries() {
-            return new MappedCursor<>(range.entries(), KeySpace.this::stripPrefix, KeySpace.this::stripPrefix);
-        }
+        return reader.stripPrefix(whole);
     }
 }

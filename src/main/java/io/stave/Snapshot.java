@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @since 0.1
  */
-public interface Snapshot extends AutoCloseable {
+public interface Snapshot extends AutoCloseable, ReadView {
 
     /** {@return the version up to which writes are included, or 0 if there were none} */
     long version();
@@ -64,6 +64,7 @@ public interface Snapshot extends AutoCloseable {
      * @param key the key, 1 to {@value Stave#MAX_KEY_LENGTH} bytes
      * @since 0.2
      */
+    @Override
     default byte @Nullable [] get(byte[] key) {
         Entry entry = getEntry(key);
         return entry == null ? null : entry.value();
@@ -77,6 +78,7 @@ public interface Snapshot extends AutoCloseable {
      * @return the entry, or null if the key is absent
      * @since 0.2
      */
+    @Override
     default @Nullable Entry getEntry(byte[] key) {
         throw new UnsupportedOperationException("this snapshot does not support point lookups");
     }
@@ -143,6 +145,7 @@ public interface Snapshot extends AutoCloseable {
      *     {@code from}
      * @since 0.2
      */
+    @Override
     default Range range(byte @Nullable [] from, byte @Nullable [] to) {
         throw new UnsupportedOperationException("this snapshot does not support range scans");
     }
@@ -154,6 +157,7 @@ public interface Snapshot extends AutoCloseable {
      * @return the range, which can be iterated in either direction
      * @since 0.2
      */
+    @Override
     default Range prefix(byte[] prefix) {
         throw new UnsupportedOperationException("this snapshot does not support range scans");
     }

@@ -735,6 +735,7 @@ public interface Stave extends StaveReader {
      * @throws IllegalArgumentException if the name is invalid
      * @since 0.2
      */
+    @Override
     default KeySpace space(String name) {
         return KeySpace.named(this, name);
     }
@@ -750,6 +751,7 @@ public interface Stave extends StaveReader {
      * @return the typed view
      * @since 0.2
      */
+    @Override
     default <K, V> TypedStave<K, V> typed(Codec<K> keys, Codec<V> values) {
         return KeySpace.all(this).typed(keys, values);
     }

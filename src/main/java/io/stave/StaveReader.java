@@ -1,13 +1,12 @@
 package io.stave;
 
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The read operations common to {@link Stave} and {@link ReadOnlyStave}. Code that only reads should accept this type,
- * so that it works with both.
+ * so that it works with both, or {@link ReadView} to include snapshots.
  *
  * <p>The rules of {@link Stave} for keys, values, buffers, threads and exceptions apply. After {@link #close()}, every
  * method except {@code close} and {@link #recoveryReport()} throws {@link StoreClosedException}; arguments are
@@ -18,9 +17,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @since 0.1
  */
-public interface StaveReader extends AutoCloseable {
+public interface StaveReader extends AutoCloseable, ReadView {
 
     /** {@return the value of a key in a new array, or null if the key is absent} */
+    @Override
     byte @Nullable [] get(byte[] key);
 
     /** {@return the value of a key in a new big-endian heap buffer at position 0, or null if the key is absent} */
@@ -34,12 +34,9 @@ public interface StaveReader extends AutoCloseable {
      * @param keys the keys, which may contain duplicates
      * @return a new list with one value per key, in the same order, and null for absent keys
      */
+    @Override
     default List<byte @Nullable []> getAll(List<byte[]> keys) {
-        List<byte @Nullable []> values = new ArrayList<>(keys.size());
-        for (byte[] key : keys) {
-            values.add(get(key));
-        }
-        return values;
+        return ReadView.super.getAll(keys);
     }
 
     /**
@@ -53,6 +50,7 @@ public interface StaveReader extends AutoCloseable {
     default void prefetch(List<byte[]> keys) {}
 
     /** {@return the value of a key with its version and a copy of the key, or null if the key is absent} */
+    @Override
     @Nullable
     Entry getEntry(byte[] key);
 
@@ -88,6 +86,7 @@ public interface StaveReader extends AutoCloseable {
     BlobReader openReader(byte[] key);
 
     /** {@return whether a key is present} Consults only the keydir, unless the value has an expiry. */
+    @Override
     boolean contains(byte[] key);
 
     /** {@return whether a key is present} Consults only the keydir, unless the value has an expiry. */
@@ -102,6 +101,7 @@ public interface StaveReader extends AutoCloseable {
      *     {@code from}
      * @since 0.2
      */
+    @Override
     default Range range(byte @Nullable [] from, byte @Nullable [] to) {
         throw new UnsupportedOperationException("this store does not support range scans");
     }
@@ -113,6 +113,7 @@ public interface StaveReader extends AutoCloseable {
      * @return the range, which can be iterated in either direction
      * @since 0.2
      */
+    @Override
     default Range prefix(byte[] prefix) {
         throw new UnsupportedOperationException("this store does not support range scans");
     }

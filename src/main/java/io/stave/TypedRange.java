@@ -3,7 +3,7 @@ package io.stave;
 import java.util.function.UnaryOperator;
 
 /**
- * A {@link Range} of a {@link TypedStave}, with the same guarantees. Immutable and thread-safe.
+ * A {@link Range} of a {@link TypedReader}, with the same guarantees. Immutable and thread-safe.
  *
  * <pre>{@code
  * try (Range.Cursor<TypedEntry<Long, String>> newest = events.range(null, null).descending().entries()) {
@@ -22,10 +22,10 @@ import java.util.function.UnaryOperator;
  * @since 0.4
  */
 public final class TypedRange<K, V> {
-    private final TypedStave<K, V> source;
+    private final DecodingReader<K, V> source;
     private final Range range;
 
-    TypedRange(TypedStave<K, V> source, Range range) {
+    TypedRange(DecodingReader<K, V> source, Range range) {
         this.source = source;
         this.range = range;
     }

@@ -1,8 +1,6 @@
 package io.stave;
 
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -23,10 +21,11 @@ import org.jspecify.annotations.Nullable;
  * @param <V> the value type
  * @since 0.2
  */
-public final class TypedStave<K, V> {
+public final class TypedStave<K, V> implements TypedReader<K, V> {
 
     private final Stave store;
     private final KeySpace space;
+    private final DecodingReader<K, V> reader;
     private final Codec<K> keys;
     private final Codec<V> values;
     private final ConcurrentMap<K, V> map;
@@ -34,40 +33,47 @@ public final class TypedStave<K, V> {
     TypedStave(Stave store, KeySpace space, Codec<K> keys, Codec<V> values) {
         this.store = store;
         this.space = space;
-        this.keys = Codecs.withoutNull(Objects.requireNonNull(keys, "keys"));
-        this.values = Codecs.withoutNull(Objects.requireNonNull(values, "values"));
+        this.reader = new DecodingReader<>(space, keys, values);
+        this.keys = reader.keys();
+        this.values = reader.values();
         this.map = new TypedMap<>(store, space, this.keys, this.values);
     }
 
-    /** {@return the value of a key, or null if the key is absent} */
-    public @Nullable V get(K key) {
-        return decodeValue(space.get(keys.encode(key)));
-    }
-
     /**
-     * Returns the values of several keys, like {@link Stave#getAll}.
+     * Returns these keys and values as a snapshot or another view sees them.
      *
-     * @param keys the keys, which may contain duplicates
-     * @return a new list with one value per key, in the same order, and null for absent keys
+     * <pre>{@code
+     * try (Snapshot snapshot = store.snapshot()) {
+     *     List<Long> balances = accounts.in(snapshot).getAll(List.of("ada", "bob"));    // at one point in time
+     * }
+     * }</pre>
+     *
+     * @param view the view to read. If it belongs to another store, that store's space of the same name is read
+     * @return a reader that is valid until {@code view} is closed
      * @since 0.5
      */
-    public List<@Nullable V> getAll(List<? extends K> keys) {
-        List<@Nullable V> found = new ArrayList<>(keys.size());
-        for (byte[] value : space.getAll(keys.stream().map(this.keys::encode).toList())) {
-            found.add(decodeValue(value));
-        }
-        return found;
+    public TypedReader<K, V> in(ReadView view) {
+        return new DecodingReader<>(space.in(view), reader);
     }
 
-    /**
-     * {@return the value of a key with its version and expiry, or null if the key is absent}
-     *
-     * @param key the key
-     * @since 0.4
-     */
+    @Override
+    public @Nullable V get(K key) {
+        return reader.get(key);
+    }
+
+    @Override
+    public List<@Nullable V> getAll(List<? extends K> keys) {
+        return reader.getAll(keys);
+    }
+
+    @Override
     public @Nullable TypedEntry<K, V> getEntry(K key) {
-        Entry entry = space.getEntry(keys.encode(key));
-        return entry == null ? null : decode(entry);
+        return reader.getEntry(key);
+    }
+
+    @Override
+    public boolean contains(K key) {
+        return reader.contains(key);
     }
 
     /**
@@ -85,6 +91,28 @@ public final class TypedStave<K, V> {
     /** Calls {@link #put(Object, Object, WriteOptions)} with the default options. */
     public long put(K key, V value) {
         return put(key, value, WriteOptions.defaults());
+    }
+
+    /**
+     * Sets the value of a key if it is absent, as {@link Stave#putIfAbsent(byte[], byte[], WriteOptions)} does.
+     *
+     * @param key the key
+     * @param value the value
+     * @param options options for this write
+     * @return the version of this write, or {@link Stave#NO_VERSION} if the key was present
+     * @since 0.5
+     */
+    public long putIfAbsent(K key, V value, WriteOptions options) {
+        return compareAndSet(key, Stave.NO_VERSION, value, options);
+    }
+
+    /**
+     * Calls {@link #putIfAbsent(Object, Object, WriteOptions)} with the default options.
+     *
+     * @since 0.5
+     */
+    public long putIfAbsent(K key, V value) {
+        return putIfAbsent(key, value, WriteOptions.defaults());
     }
 
     /**
@@ -121,7 +149,7 @@ public final class TypedStave<K, V> {
      * @since 0.4
      */
     public long compareAndSet(K key, long expectedVersion, V value, WriteOptions options) {
-        return store.compareAndSet(space.key(keys.encode(key)), expectedVersion, values.encode(value), options);
+        return space.compareAndSet(keys.encode(key), expectedVersion, values.encode(value), options);
     }
 
     /**
@@ -162,45 +190,24 @@ public final class TypedStave<K, V> {
         return update(key, function, WriteOptions.defaults().keepExpiry(true));
     }
 
-    /**
-     * Returns the keys between two bounds, in the order of their encoded bytes. That is the order of the keys
-     * themselves only if the codec preserves it; see {@link TypedRange}.
-     *
-     * @param from the lower bound, inclusive; null for none
-     * @param to the upper bound, exclusive; null for none
-     * @return the range, which is empty unless {@code from} sorts before {@code to}
-     * @since 0.4
-     */
+    @Override
     public TypedRange<K, V> range(@Nullable K from, @Nullable K to) {
-        return new TypedRange<>(
-                this, space.range(from == null ? null : keys.encode(from), to == null ? null : keys.encode(to)));
+        return reader.range(from, to);
     }
 
-    /**
-     * Returns the keys whose encoding begins with the encoding of {@code prefix}. This suits {@link Codec#STRING} and
-     * {@link Codec#BYTES}. With a fixed-length or delimited encoding, such as {@link Codec#LONG} or JSON, a key is a
-     * prefix only of itself: use {@link #prefix(Object, Codec)} or {@link #range}.
-     *
-     * @param prefix what the keys begin with
-     * @return the range
-     * @since 0.4
-     */
+    @Override
     public TypedRange<K, V> prefix(K prefix) {
-        return prefix(prefix, keys);
+        return reader.prefix(prefix);
     }
 
-    /**
-     * Returns the composite keys that begin with one component, such as all orders of a customer. The component needs a
-     * fixed length or a terminator: {@code "ann"} also matches the keys of {@code "anna"}.
-     *
-     * @param prefix the leading component of the keys
-     * @param codec encodes that component exactly as the key codec does
-     * @param <P> the type of the component
-     * @return the range
-     * @since 0.4
-     */
+    @Override
     public <P> TypedRange<K, V> prefix(P prefix, Codec<P> codec) {
-        return new TypedRange<>(this, space.prefix(Codecs.withoutNull(codec).encode(prefix)));
+        return reader.prefix(prefix, codec);
+    }
+
+    @Override
+    public <A, B> TypedRange<K, V> prefix(A first, Codec<A> firstCodec, B second, Codec<B> secondCodec) {
+        return reader.prefix(first, firstCodec, second, secondCodec);
     }
 
     /**
@@ -257,13 +264,8 @@ public final class TypedStave<K, V> {
         return values;
     }
 
-    TypedEntry<K, V> decode(Entry entry) {
-        return new TypedEntry<>(
-                keys.decode(entry.key()), values.decode(entry.value()), entry.version(), entry.expiry());
-    }
-
     @Nullable
     V decodeValue(byte @Nullable [] value) {
-        return value == null ? null : values.decode(value);
+        return reader.decodeValue(value);
     }
 }

@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -169,5 +170,44 @@ class TypedStaveTest {
             assertArrayEquals(new byte[] {'a'}, changes.next(WAIT).key());
             assertNull(changes.next(Duration.ZERO));
         }
+    }
+
+    @Test
+    void putIfAbsentWritesOnlyOnce() {
+        assertFalse(stock.contains("a"));
+        long version = stock.putIfAbsent("a", 1L, EXPIRING);
+        assertEquals(Stave.NO_VERSION, stock.putIfAbsent("a", 2L));
+        assertTrue(stock.contains("a"));
+        assertEquals(new TypedEntry<>("a", 1L, version, EXPIRY), stock.getEntry("a"));
+    }
+
+    @Test
+    void keySpaceComparesAndSets() {
+        byte[] key = {'a'};
+        long first = space.compareAndSet(key, Stave.NO_VERSION, Codec.LONG.encode(1L));
+        long second = space.compareAndSet(key, first, Codec.LONG.encode(2L), EXPIRING);
+        assertEquals(Stave.NO_VERSION, space.compareAndSet(key, first, Codec.LONG.encode(3L)));
+        assertEquals(new TypedEntry<>("a", 2L, second, EXPIRY), stock.getEntry("a"));
+    }
+
+    @Test
+    void batchAcceptsKeySpacesAndTypedViews() {
+        byte[] key = {'a'};
+        long version = stock.put("old", 1L);
+        Batch batch = new Batch()
+                .require(stock, "old", version)
+                .delete(stock, "old")
+                .put(stock, "b", 2L)
+                .put(stock, "c", 3L, EXPIRING)
+                .put(space, key, Codec.LONG.encode(1L))
+                .delete(store.space("l"), key);
+
+        assertTrue(store.apply(batch).applied());
+        assertEquals(Map.of("a", 1L, "b", 2L, "c", 3L), stock.asMap());
+        assertEquals(EXPIRY, stock.getEntry("c").expiry());
+        assertFalse(store.space("l").contains(key));
+        assertFalse(store.apply(batch).applied());
+        assertFalse(
+                store.apply(new Batch().require(space, key, Stave.NO_VERSION)).applied());
     }
 }

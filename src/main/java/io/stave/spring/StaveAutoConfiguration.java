@@ -1,7 +1,7 @@
 package io.stave.spring;
 
-import io.stave.Compression;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import io.stave.Compression;
 import io.stave.Durability;
 import io.stave.Options;
 import io.stave.ReadOnlyStave;

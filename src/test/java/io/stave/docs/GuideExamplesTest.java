@@ -41,19 +41,20 @@ class GuideExamplesTest {
                 static WritableByteChannel channel = Channels.newChannel(OutputStream.nullOutputStream());
                 static ByteBuffer firstChunk = ByteBuffer.allocate(512), secondChunk = ByteBuffer.allocate(9);
                 static Duration wait = Duration.ZERO;
+                static ObjectMapper mapper = new ObjectMapper();
                 static MeterRegistry registry = new SimpleMeterRegistry();
 
                 /** As much of Jackson as the guide uses; the build has no other use for it. */
                 static class ObjectMapper {
-                    private Object written;
+                    private final List<Object> written = new ArrayList<>();
 
                     byte[] writeValueAsBytes(Object value) throws IOException {
-                        written = value;
-                        return new byte[] {1};
+                        written.add(value);
+                        return Codec.INTEGER.encode(written.size() - 1);
                     }
 
                     <T> T readValue(byte[] json, Class<T> type) throws IOException {
-                        return type.cast(written);
+                        return type.cast(written.get(Codec.INTEGER.decode(json)));
                     }
                 }
 
@@ -165,7 +166,11 @@ class GuideExamplesTest {
         }
         String printed =
                 ExampleCode.run(directory, "Guide", source.append("}\n").toString(), directory);
-        List<String> expected = List.of("tea/green costs 200", "tea/green changed to 200", "paid: true, bob has 30");
+        List<String> expected = List.of(
+                "tea/green costs 200",
+                "tea/green changed to 200",
+                "paid: true, bob has 30",
+                "[Order[id=1, customer=ann, item=tea]]");
         assertTrue(printed.lines().toList().containsAll(expected), printed);
     }
 }

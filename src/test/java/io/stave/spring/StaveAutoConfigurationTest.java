@@ -9,11 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.stave.Codec;
 import io.stave.Options;
 import io.stave.ReadOnlyStave;
 import io.stave.Stave;
 import io.stave.StaveReader;
-import io.stave.Codec;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,11 +22,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.annotation.ImportCandidates;
-import org.springframework.core.NestedExceptionUtils;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.core.NestedExceptionUtils;
 
 class StaveAutoConfigurationTest {
 
@@ -132,9 +132,12 @@ class StaveAutoConfigurationTest {
         withDirectory()
                 .withPropertyValues("stave.compression=none")
                 .run(context -> assertTrue(bytesAfterMerge(context.getBean(Stave.class)) > 100_000));
-        withDirectory().withPropertyValues("stave.compression=lz4").run(context -> assertEquals(
-                "stave.compression must be zstd or none: lz4",
-                NestedExceptionUtils.getMostSpecificCause(context.getStartupFailure()).getMessage()));
+        withDirectory()
+                .withPropertyValues("stave.compression=lz4")
+                .run(context -> assertEquals(
+                        "stave.compression must be zstd or none: lz4",
+                        NestedExceptionUtils.getMostSpecificCause(context.getStartupFailure())
+                                .getMessage()));
     }
 
     private static long bytesAfterMerge(Stave store) {

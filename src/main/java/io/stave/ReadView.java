@@ -1,0 +1,33 @@
+package io.stave;
+
+/**
+ * Read access to a whole store: a {@link Stave}, a {@link Snapshot} or a {@link ReadOnlyStave}. A query that takes this
+ * type works with all three.
+ *
+ * <pre>{@code
+ * Long apples(ReadView view) {
+ *     return view.space("stock").typed(Codec.STRING, Codec.LONG).get("apples");
+ * }
+ * }</pre>
+ *
+ * <p>Several reads see one point in time on a snapshot, and on a read-only store between two refreshes. On a
+ * {@code Stave}, writes may take effect between them.
+ *
+ * <p>This interface is not meant to be implemented outside the library; future releases may add methods.
+ *
+ * @see TypedStave#in
+ * @since 0.5
+ */
+public interface ReadView extends KeySpaceReader {
+
+    /**
+     * Returns a reader of the {@link KeySpace} with the given name.
+     *
+     * @param name a non-empty string without NUL characters
+     * @return the reader, which is valid until this view is closed
+     * @throws IllegalArgumentException if the name is invalid
+     */
+    default KeySpaceReader space(String name) {
+        return PrefixedReader.named(this, name);
+    }
+}
