@@ -16,8 +16,8 @@ public interface RecoveryProgress {
         /** Examines the files left by the previous process, without modifying them (I10). */
         INSPECT,
         /**
-         * Loads the keydir from hints, and scans segments that have no valid hint. What a large store loads in the
-         * background is not reported.
+         * Loads the keydir from hints, and scans segments that have no valid hint. Copying a keydir image into memory,
+         * which happens in the background, is not reported.
          */
         LOAD,
         /** Truncates torn tails, seals unsealed segments and starts a new one. */

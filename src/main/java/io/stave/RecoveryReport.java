@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param created whether a new store was created
  * @param clean whether the store had been closed cleanly and needed no recovery; true for a new store
  * @param segments the number of segments at the time of opening
- * @param keydirRestored always false since 0.4, which does not save the keydir on close
- * @param keydirRejected always null since 0.4
+ * @param keydirRestored whether the keydir image was used, so that only newer hints had to be read
+ * @param keydirRejected why tables of the keydir image were not used, or null
  * @param segmentsFromHints segments whose keys were loaded from their hint
  * @param segmentsScanned segments that were scanned because they had no valid hint
  * @param segmentsSealed segments that the previous process left unsealed and that recovery sealed
@@ -109,13 +109,17 @@ public record RecoveryReport(
                             + counted(cut.bytesDropped, "byte") + ": " + cut.reason);
         }
         droppedSegments.forEach(name -> line(text, "dropped " + name + ", which follows a cut"));
+        if (keydirRejected != null) {
+            line(text, "did not use " + keydirRejected);
+        }
         hintsRejected.forEach(hint -> line(text, "did not use " + hint.fileName + ": " + hint.reason));
         strayFilesDeleted.forEach(name -> line(text, "deleted stray file " + name));
         return text.toString();
     }
 
     private String source() {
-        return segmentsFromHints + " from hints, " + segmentsScanned + " scanned, " + counted(bytesScanned, "byte");
+        return (keydirRestored ? "keydir image, " : "") + segmentsFromHints + " from hints, " + segmentsScanned
+                + " scanned, " + counted(bytesScanned, "byte");
     }
 
     private static void line(StringBuilder text, String line) {

@@ -94,10 +94,10 @@ public interface Stave extends StaveReader {
      * Opens or creates the store in {@code directory}, recovering from a crash if necessary. Only segments without a
      * hint are scanned.
      *
-     * <p>A store with more than about 250,000 keys loads its keydir in the background. Meanwhile it serves reads, more
-     * slowly, from its hints, and accepts writes. Merges, checkpoints, resumed uploads, {@link #stats()} and
-     * {@link #recoveryReport()} wait for the load. If the load finds both a hint and its segment damaged, the store
-     * stops accepting writes, and reads that depend on that segment throw {@link CorruptionException}.
+     * <p>A store with 250,000 keys or more keeps an image of its keydir on disk. The open then reads only the hints
+     * that are newer, and the store serves from the image while it copies it into memory. Merges, checkpoints, resumed
+     * uploads, {@link #stats()} and {@link #recoveryReport()} wait for that copy. Without an image, the open reads all
+     * hints.
      *
      * @param directory the store's directory, which must be on a local file system and used for nothing else
      * @param options the settings for this open

@@ -3,14 +3,19 @@ package io.stave.engine;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.common.Scheduler;
+import io.stave.engine.image.ImageSaver;
 import io.stave.engine.io.LockLostException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.stats.StatsFile;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
-/** Once per second, checks the process lock, whose loss appends would not notice, and updates the STATS file. */
-record Housekeeping(StoreDirectory directory, StatsFile statsFile, BackgroundErrorHandler errorHandler) {
+/**
+ * Once per second, checks the process lock, whose loss appends would not notice, paces the keydir image, and updates
+ * the STATS file.
+ */
+record Housekeeping(
+        StoreDirectory directory, StatsFile statsFile, ImageSaver imageSaver, BackgroundErrorHandler errorHandler) {
 
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -18,6 +23,7 @@ record Housekeeping(StoreDirectory directory, StatsFile statsFile, BackgroundErr
     long run() {
         try {
             directory.keepLock();
+            imageSaver.tick();
             if (statsFile.update()) {
                 errorHandler.recoverable().succeeded(Work.STATS);
             }

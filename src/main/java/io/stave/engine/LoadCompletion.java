@@ -1,16 +1,17 @@
 package io.stave.engine;
 
 import io.stave.CorruptionException;
+import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.recovery.Recovery;
+import io.stave.engine.segments.SegmentHint;
 import java.io.IOException;
 import java.util.List;
 
 /**
  * Runs the steps of recovery that have to wait until the keydir is loaded, such as deleting orphaned blobs and
- * rebuilding missing hint files. A large store loads its keydir in the background; a small one performs these steps
- * during the open.
+ * rebuilding missing hint files. A store without a keydir image performs them during the open.
  */
 final class LoadCompletion implements KeydirLoad.Observer {
 
@@ -37,13 +38,26 @@ final class LoadCompletion implements KeydirLoad.Observer {
     }
 
     @Override
-    public void completed(List<ListedSegment> withoutHint) {
-        store.sealer.cleanUpAfterOpen(List.of(), withoutHint);
+    public void completed() {
+        store.sealer.cleanUpAfterOpen(List.of(), store.load.takeWithoutHint());
         if (!orphanedBlobs.isEmpty()) {
             // A write during the load may have replaced a blob's last reference. That write must be durable before the
             // blob is deleted, and a snapshot may still need the blob.
             store.writeQueue.force();
             orphanedBlobs.forEach(id -> store.snapshots.releaseBlob(0, () -> store.blobs.delete(id)));
+        }
+        store.load.unread().forEach(this::verifyHint);
+    }
+
+    /** Ordered reads and merges need the hints that the load has skipped. */
+    private void verifyHint(ListedSegment segment) {
+        if (store.closed || store.errorHandler.failed()) {
+            return;
+        }
+        try {
+            SegmentHint.verify(store.directory, segment, recovered.hash());
+        } catch (BadHintException e) {
+            store.sealer.cleanUpAfterOpen(List.of(), List.of(segment));
         }
     }
 

@@ -39,7 +39,7 @@ public final class StoreCloser {
             if (!stopped) {
 
                 components.closed = true;
-                stopWriters();
+                stopWriters(true);
                 stopped = true;
                 closeComponents();
             }
@@ -84,7 +84,7 @@ public final class StoreCloser {
     void abandon(Throwable cause) {
         components.closed = true;
         try {
-            stopWriters();
+            stopWriters(false);
             components.sealer.close();
             stopReads();
             releaseResources(components.reclaimer.close());
@@ -94,7 +94,7 @@ public final class StoreCloser {
     }
 
     /** Stops all writers except the sealer, which is still needed. */
-    private void stopWriters() {
+    private void stopWriters(boolean saveImage) {
         components.sealer.stopRebuildingHints(); // first, because other components wait for the sealer
         components.load.cancel();
         components.blobs.close();
@@ -102,6 +102,10 @@ public final class StoreCloser {
         components.sweeper.close();
         components.merger.close();
         components.backgroundMerge.close();
+        components.imageSaver.close();
+        if (saveImage) {
+            components.imageSaver.saveBeforeClose();
+        }
         components.writeQueue.close();
         components.periodicSync.close();
         components.housekeeping.close();
@@ -169,6 +173,7 @@ public final class StoreCloser {
             if (readersLeft) {
                 components.segments.all().forEach(segment -> segment.mapping().release());
                 components.keydir.close();
+                components.load.abandon();
                 boolean unused = components.reclaimer.close(); // frees the tables that the keydir just retired
                 components.keydirHandle.close();
             }

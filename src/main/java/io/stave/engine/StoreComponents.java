@@ -22,6 +22,8 @@ import io.stave.engine.disk.Reserve;
 import io.stave.engine.disk.SegmentSizing;
 import io.stave.engine.disk.WriteController;
 import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.image.ImageSaver;
+import io.stave.engine.image.TableWriter;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.log.ActiveLog;
@@ -91,6 +93,7 @@ public final class StoreComponents {
     final Blobs blobs;
     final Snapshots snapshots;
     final Checkpoints checkpoints;
+    final ImageSaver imageSaver;
 
     final StoreLog logger;
     final StoreLock lock;
@@ -201,8 +204,24 @@ public final class StoreComponents {
         BlobCommit blobCommit = new BlobCommit(reads, writeQueue, clock);
         this.blobs = new Blobs(directory, manifestEditor, space, errorHandler, blobCommit, options);
         this.sweeper = new Sweeper(writing, keydirUpdater, System::nanoTime);
+        long sequenceAtOpen = recovered.nextSequence() - 1;
+        this.imageSaver = new ImageSaver(
+                writing,
+                load,
+                new TableWriter(writing, snapshots::published, this::syncAndMark),
+                () -> snapshots.published() - sequenceAtOpen + keydirUpdater.moves());
+        space.cache(imageSaver::evict);
         this.checkpoints = new Checkpoints(
-                directory, manifestEditor, writeQueue, log, sealer, snapshots, liveBlobs, load::await, errorHandler);
+                directory,
+                manifestEditor,
+                writeQueue,
+                log,
+                sealer,
+                snapshots,
+                liveBlobs,
+                load::await,
+                imageSaver,
+                errorHandler);
         CompressionPolicy compression = new CompressionPolicy(options, directory, segments);
         MergeInputs inputs =
                 new MergeInputs(segments, sizing, space, reclaimer, manifestEditor.retention(), compression);
@@ -232,7 +251,8 @@ public final class StoreComponents {
         this.healthReport = new HealthReport(directory.path(), errorHandler, space, segments);
         this.statsFile = new StatsFile(
                 directory, () -> load.isComplete() ? stats() : null, this::activity, space::roomForOptionalFile);
-        this.housekeeping = writing.worker("stave-stats", new Housekeeping(directory, statsFile, errorHandler)::run);
+        this.housekeeping =
+                writing.worker("stave-stats", new Housekeeping(directory, statsFile, imageSaver, errorHandler)::run);
     }
 
     /**
@@ -273,6 +293,12 @@ public final class StoreComponents {
 
     private void appendSyncMarker() {
         writeQueue.atBarrier(log::appendSyncMarker);
+    }
+
+    /** Fsyncs the log without holding up writers. */
+    private void syncAndMark() {
+        log.force();
+        appendSyncMarker();
     }
 
     /** Called by the sealer after each segment. */

@@ -72,8 +72,7 @@ class SharedThreadsTest {
         try (Stave store = Stave.open(path)) {
             store.put(KEY, KEY);
         }
-        try (ReadOnlyStave reader =
-                ReadOnlyEngine.open(RealDirectory.open(path), OPTIONS, threads.settings.withEagerKeys(0))) {
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(RealDirectory.open(path), OPTIONS, threads.settings)) {
             assertEquals(1, reader.stats().keys());
         }
         assertEquals(List.of(), threads.alive());

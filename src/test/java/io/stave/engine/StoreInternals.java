@@ -3,13 +3,18 @@ package io.stave.engine;
 import io.stave.CheckpointReport;
 import io.stave.Stave;
 import io.stave.engine.changes.StoreChanges;
+import io.stave.engine.common.KeyBytes;
+import io.stave.engine.image.ImageSaver;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.log.PeriodicSync;
 import io.stave.engine.merge.BackgroundMerge;
 import io.stave.engine.recovery.KeydirLoad;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 
 /** Gives tests access to internals of an open store that the public API does not expose. */
 public final class StoreInternals {
@@ -30,10 +35,41 @@ public final class StoreInternals {
         return components(store).periodicSync;
     }
 
-    /** Loads one more hint of an inline store whose keydir load is deferred; returns whether there was one. */
-    public static boolean loadNextHint(Stave store) {
+    /** Saves the whole keydir image, if the store has a compact keydir. */
+    public static void saveImage(Stave store) {
+        saveTables(store, table -> true);
+    }
+
+    /** Saves some tables of the keydir image, if the store has a compact keydir. */
+    public static void saveTables(Stave store, IntPredicate chosen) {
         try {
-            return keydirLoad(store).loadNext();
+            if (components(store).keydir instanceof CompactKeydir) {
+                imageSaver(store)
+                        .save(IntStream.range(0, CompactKeydir.stripes())
+                                .filter(chosen)
+                                .boxed()
+                                .toList());
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    public static ImageSaver imageSaver(Stave store) {
+        return components(store).imageSaver;
+    }
+
+    /** Returns the table of the keydir that a key belongs to. */
+    public static int tableOf(Stave store, byte[] key) {
+        return CompactKeydir.stripeOf(components(store).reads.fingerprint(new KeyBytes(key, 0, key.length)).high);
+    }
+
+    /**
+     * Loads a quarter of the tables of an inline store whose keydir load is deferred; returns whether there were any.
+     */
+    public static boolean loadNextTables(Stave store) {
+        try {
+            return keydirLoad(store).finishStripes(CompactKeydir.stripes() / 4);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -163,8 +163,9 @@ final class CheckpointTarget implements Closeable {
                 }
             }
             directory.forceNames();
-            ManifestFile.install(directory, next(source, segments));
-            deleteObsolete(content);
+            Manifest next = next(source, segments);
+            ManifestFile.install(directory, copier.hasImage() ? withHistory(next, source, version) : next);
+            finish(content, copier);
             return copier.report(
                     directory.path(), version, content, kept, Duration.ofNanos(System.nanoTime() - started));
         } catch (ForceFailedException e) {
@@ -244,6 +245,14 @@ final class CheckpointTarget implements Closeable {
                 segments);
     }
 
+    /** Adds the source's history, by which an open recognizes the tables of its keydir image (I17). */
+    private Manifest withHistory(Manifest next, Manifest source, long version) {
+        // A restore copies a whole store, whose newest record a merge may have dropped.
+        long last = becomesStore ? Math.max(version, source.history().last()) : version;
+        long ceiling = Math.max(next.sequenceCeiling(), last + 1); // an empty fork epoch would be discarded
+        return next.withSequenceCeiling(ceiling).withHistory(source.history().fork(last, next.storeId(), ceiling));
+    }
+
     /** Deletes all store files except those of these segments. */
     private void deleteAllBut(List<ListedSegment> segments) throws IOException {
         Set<String> listed = new HashSet<>();
@@ -279,9 +288,13 @@ final class CheckpointTarget implements Closeable {
         boolean unusedHint = directory.delete(HintFile.name(id));
     }
 
-    /** Deletes files that the new MANIFEST does not list. On failure, the next checkpoint or open does it. */
-    private void deleteObsolete(CheckpointContent content) {
+    /**
+     * Deletes files that the new MANIFEST does not list; on failure, the next checkpoint or open does it. Adds the
+     * keydir image only now, so that it takes no space from the data.
+     */
+    private void finish(CheckpointContent content, FileCopier copier) {
         try {
+            copier.transferImage();
             deleteAllBut(content.segments());
             deleteBlobsBut(content.blobs());
             if (becomesStore) {

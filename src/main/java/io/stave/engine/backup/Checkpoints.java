@@ -8,6 +8,7 @@ import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.Failures;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.image.ImageSaver;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.Sealer;
@@ -46,6 +47,7 @@ public final class Checkpoints {
     private final Snapshots snapshots;
     private final LiveBlobs blobs;
     private final Runnable awaitKeydir;
+    private final ImageSaver imageSaver;
     private final BackgroundErrorHandler errorHandler;
 
     private final ReentrantLock oneAtATime = new ReentrantLock();
@@ -64,8 +66,10 @@ public final class Checkpoints {
             Snapshots snapshots,
             LiveBlobs blobs,
             Runnable awaitKeydir,
+            ImageSaver imageSaver,
             BackgroundErrorHandler errorHandler) {
         this.awaitKeydir = awaitKeydir;
+        this.imageSaver = imageSaver;
         this.directory = directory;
         this.manifestEditor = manifestEditor;
         this.writeQueue = writeQueue;
@@ -101,6 +105,10 @@ public final class Checkpoints {
         long started = System.nanoTime();
         awaitKeydir.run(); // the live blobs are unknown until then
 
+        return imageSaver.whilePaused(() -> write(target, link, verify, started));
+    }
+
+    private CheckpointReport write(StoreDirectory target, boolean link, Predicate<String> verify, long started) {
         running.readLock().lock();
         try (CheckpointTarget into = CheckpointTarget.open(target, manifestEditor.manifest())) {
             ensureOpen();

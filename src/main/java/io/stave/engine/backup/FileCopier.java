@@ -2,14 +2,19 @@ package io.stave.engine.backup;
 
 import io.stave.CheckpointReport;
 import io.stave.CorruptionException;
+import io.stave.StaveException;
+import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.blob.BlobFile;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.hint.HintReader;
+import io.stave.engine.format.image.KeydirImage;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.FileInUseException;
+import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
@@ -20,9 +25,10 @@ import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Predicate;
 
-/** Links or copies sealed segments, hints and blobs between directories, and verifies the result. */
+/** Links or copies sealed segments, hints, blobs and the keydir image between directories, and verifies the result. */
 final class FileCopier {
 
     private static final int PIECE = 1 << 20;
@@ -110,6 +116,48 @@ final class FileCopier {
             hint.filter();
         } catch (BadHintException e) {
             boolean unused = target.delete(name);
+        }
+    }
+
+    /** Whether the source has a keydir image. */
+    boolean hasImage() throws IOException {
+        return !KeydirImage.files(source).isEmpty();
+    }
+
+    /**
+     * Gives the target the source's keydir image, or none if that fails. The tables are not read, since every open
+     * verifies them.
+     */
+    void transferImage() throws IOException {
+        List<String> tables = KeydirImage.files(source);
+        try {
+            for (String name : KeydirImage.files(target)) {
+                if (tables.contains(name)
+                        && mayKeep(name)
+                        && header(source, name).equals(header(target, name))) {
+                    tables.remove(name);
+                } else {
+                    boolean unused = target.delete(name);
+                }
+            }
+            for (String name : tables) {
+                if (!(link && target.link(source, name))) {
+                    copy(name, Long.MAX_VALUE);
+                }
+            }
+        } catch (ForceFailedException e) {
+            throw e;
+        } catch (IOException | StaveException e) {
+            new StoreLog(target.path()).debug("could not copy the keydir image", e);
+            boolean unused = KeydirImage.delete(target);
+        }
+    }
+
+    private static ByteBuffer header(StoreDirectory directory, String name) throws IOException {
+        try (ReadableFile file = directory.open(name)) {
+            ByteBuffer header = ByteBuffer.allocate(FileHeader.LENGTH);
+            file.read(header, 0);
+            return header.flip();
         }
     }
 

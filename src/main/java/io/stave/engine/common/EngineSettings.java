@@ -7,18 +7,18 @@ import org.jspecify.annotations.Nullable;
  * The settings of a store that are not public options.
  *
  * @param scheduler null to run background work on the calling threads, which makes simulations deterministic
- * @param eagerKeys the maximum number of hint entries that an open loads before it returns
+ * @param imageKeys the number of keys from which a store saves a keydir image
  */
-public record EngineSettings(@Nullable Scheduler scheduler, long eagerKeys) {
+public record EngineSettings(@Nullable Scheduler scheduler, long imageKeys) {
 
     public static final EngineSettings DEFAULT = new EngineSettings(Scheduler.SHARED, 250_000);
-    public static final EngineSettings INLINE = new EngineSettings(null, DEFAULT.eagerKeys);
+    public static final EngineSettings INLINE = new EngineSettings(null, DEFAULT.imageKeys);
 
     public static EngineSettings of(boolean inline) {
         return inline ? INLINE : DEFAULT;
     }
 
-    public EngineSettings withEagerKeys(long keys) {
+    public EngineSettings withImageKeys(long keys) {
         return new EngineSettings(scheduler, keys);
     }
 

@@ -39,6 +39,10 @@ public final class RecoverableErrors {
                 "hints cannot be written",
                 "Nothing is lost, but the next open has to scan those segments; check whether the disk is full",
                 "hints are written again"),
+        IMAGE(
+                "the keydir image cannot be saved",
+                "Nothing is lost, but the next open takes longer; check the disk",
+                "the keydir image is saved again"),
         STATS(
                 "STATS cannot be written",
                 "Only monitoring is affected; check the free disk space and memory",

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +58,9 @@ public final class DiskSpace {
     private final StoreLog logger;
     private final MergeSpace round;
     private final ZstdLibrary.Lender lender = this::lendToZstd;
+
+    /** Deletes files that only save time, and returns whether there were any. */
+    private volatile BooleanSupplier evictCache = () -> false;
 
     /** Bytes that may be appended before free space is checked again. */
     private long credit;
@@ -128,7 +132,7 @@ public final class DiskSpace {
             return;
         }
         DiskShares shares = shares();
-        long all = file.all();
+        long all = freeFor(needed, shares);
         long spendable = all - shares.floorForPuts();
         near = LOW_SPACE_SEGMENTS * sizing.now();
         left = Math.max(0, spendable - needed);
@@ -188,7 +192,8 @@ public final class DiskSpace {
     /** Throws if an append was recently rejected and a put of {@code bytes} would be too. Thread-safe. */
     public void checkPut(long bytes) throws IOException {
         if (low) {
-            long spendable = file.all() - shares().floorForPuts();
+            DiskShares shares = shares();
+            long spendable = freeFor(bytes, shares) - shares.floorForPuts();
             if (bytes > spendable) {
                 throw full(bytes, spendable);
             }
@@ -199,7 +204,7 @@ public final class DiskSpace {
     /** Throws if there is no space for {@code bytes} of a blob. Thread-safe. */
     public void checkFile(long bytes) throws IOException {
         DiskShares shares = shares();
-        long all = file.all();
+        long all = freeFor(bytes, shares);
         // Blob references are tiny, so the log may not check free space for a long time.
         report(shares, all);
         long forFiles = all - shares.floorForPuts();
@@ -214,6 +219,23 @@ public final class DiskSpace {
     }
 
     // ---- The methods below may be called from any thread.
+
+    /** Registers the cache that is evicted before space runs low. {@code evict} must not wait for the write leader. */
+    public void cache(BooleanSupplier evict) {
+        evictCache = evict;
+    }
+
+    /** Whether the cache may grow by {@code bytes} and stay well clear of eviction. */
+    public boolean roomForCache(long bytes) {
+        return roomForOptionalFile(bytes + 2 * LOW_SPACE_SEGMENTS * sizing.now());
+    }
+
+    /** Returns the free space, after evicting the cache if little would be left after {@code bytes}. */
+    private long freeFor(long bytes, DiskShares shares) throws IOException {
+        long all = file.all();
+        boolean scarce = all - shares.floorForPuts() - bytes < LOW_SPACE_SEGMENTS * sizing.now();
+        return scarce && evictCache.getAsBoolean() ? file.all() : all;
+    }
 
     /** Returns which writes are rejected, or soon will be. */
     public DiskPressure pressure() throws IOException {
@@ -395,7 +417,7 @@ public final class DiskSpace {
     public void refill() {
         try {
             DiskShares shares = shares();
-            long all = file.all();
+            long all = freeFor(0, shares);
             boolean tight = isTight(all, shares);
             report(shares, all);
             if (tight) {

@@ -72,7 +72,7 @@ public final class CompactFeed implements RecordFeed {
 
     private void flushStripe(int stripe) {
         long[] batch = batches[stripe];
-        if (batch != null) {
+        if (batch != null && counts[stripe] > 0) {
             int count = counts[stripe];
             counts[stripe] = 0;
             filler.stripe(stripe).offerAll(batch, count, superseded, losses);

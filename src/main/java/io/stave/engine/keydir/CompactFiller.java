@@ -7,7 +7,7 @@ package io.stave.engine.keydir;
 public final class CompactFiller implements KeydirFiller<CompactKeydir> {
 
     private final CompactKeydir keydir;
-    private final Stripe[] stripes;
+    private final StripeFiller[] stripes = new StripeFiller[CompactKeydir.stripes()];
 
     // Guarded by this.
     private boolean finished;
@@ -15,8 +15,10 @@ public final class CompactFiller implements KeydirFiller<CompactKeydir> {
     /** Creates an empty filler. The table allocator must outlive the keydir. */
     public CompactFiller(TableMemory memory) {
 
-        stripes = CompactKeydir.create(memory, true);
-        keydir = new CompactKeydir(stripes);
+        keydir = new CompactKeydir(memory);
+        for (int i = 0; i < stripes.length; i++) {
+            stripes[i] = keydir.stripe(i).startFilling();
+        }
     }
 
     @Override
@@ -26,24 +28,22 @@ public final class CompactFiller implements KeydirFiller<CompactKeydir> {
 
     @Override
     public void expect(long keys) {
-        int slots = TableSizing.withHeadroom((int) Math.min(keys / stripes.length, TableSizing.MAX_SLOTS / 2));
-        for (Stripe stripe : stripes) {
-            stripe.expect(slots);
+        for (StripeFiller stripe : stripes) {
+            stripe.expect(keys / stripes.length);
         }
     }
 
-    Stripe stripe(int index) {
+    public StripeFiller stripe(int index) {
         return stripes[index];
     }
 
     @Override
-    public synchronized CompactKeydir finish(Runnable checkCancelled) {
+    public synchronized CompactKeydir finish() {
         if (finished) {
             throw new IllegalStateException("the filler has finished");
         }
-        for (Stripe stripe : stripes) {
-            checkCancelled.run();
-            stripe.finishFilling();
+        for (StripeFiller stripe : stripes) {
+            stripe.finish();
         }
         finished = true;
         return keydir;
@@ -52,11 +52,6 @@ public final class CompactFiller implements KeydirFiller<CompactKeydir> {
     @Override
     public CompactKeydir keydir() {
         return keydir;
-    }
-
-    @Override
-    public void lookUp(long high, int low, Key key, NewestRecord newest) {
-        stripes[CompactKeydir.stripeOf(high)].lookUp(CompactKeydir.nonZero(high), low, newest);
     }
 
     @Override

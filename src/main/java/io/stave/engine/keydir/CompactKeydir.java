@@ -1,6 +1,8 @@
 package io.stave.engine.keydir;
 
+import java.nio.ByteBuffer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The default keydir: an off-heap hash index with 24-byte slots that stores fingerprints instead of keys.
@@ -47,24 +49,18 @@ public final class CompactKeydir implements KeyDirectory {
 
     /** Creates an empty keydir, which allocates tables on demand. The allocator must outlive the keydir. */
     public CompactKeydir(TableMemory memory) {
-        this(create(memory, false));
-    }
-
-    /** Creates a keydir over existing stripes. */
-    CompactKeydir(Stripe[] stripes) {
-        this.stripes = stripes;
-    }
-
-    static Stripe[] create(TableMemory memory, boolean filling) {
-        Stripe[] stripes = new Stripe[stripes()];
+        stripes = new Stripe[stripes()];
         for (int i = 0; i < stripes.length; i++) {
-            stripes[i] = new Stripe(memory, filling);
+            stripes[i] = new Stripe(memory);
         }
-        return stripes;
+    }
+
+    Stripe stripe(int index) {
+        return stripes[index];
     }
 
     /** Returns the index of the stripe of a fingerprint. */
-    static int stripeOf(long high) {
+    public static int stripeOf(long high) {
         return (int) (high >>> (Long.SIZE - SlotTable.STRIPE_BITS));
     }
 
@@ -133,11 +129,21 @@ public final class CompactKeydir implements KeyDirectory {
         }
     }
 
+    /** The current size of a stripe's table. */
+    public long tableBytes(int stripe) {
+        return stripes[stripe].bytes();
+    }
+
+    /** Copies a stripe's slots, while its writers wait. Returns null if the table has outgrown {@code target}. */
+    public @Nullable TableShape copyTable(int stripe, ByteBuffer target) {
+        return stripes[stripe].copyTo(target);
+    }
+
     @Override
     public long count() {
         long count = 0;
         for (Stripe stripe : stripes) {
-            count += stripe.count();
+            count += stripe.keys();
         }
         return count;
     }
@@ -157,7 +163,7 @@ public final class CompactKeydir implements KeyDirectory {
         for (Stripe stripe : stripes) {
             slots += stripe.slots();
         }
-        return slots == 0 ? 0 : (double) count() / slots;
+        return slots == 0 ? 0 : Math.min(1, (double) count() / slots);
     }
 
     @Override

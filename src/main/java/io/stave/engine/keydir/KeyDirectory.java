@@ -85,7 +85,7 @@ public interface KeyDirectory extends AutoCloseable {
      */
     void forEach(int flags, Consumer<Location> visitor);
 
-    /** Returns the number of keys, which is exact if there are no concurrent writes. */
+    /** Returns the number of keys, which is exact once the keydir is loaded, if there are no concurrent writes. */
     long count();
 
     /** Returns the memory used by the current tables in bytes, excluding retired ones. */

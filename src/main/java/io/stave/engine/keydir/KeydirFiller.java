@@ -8,8 +8,6 @@ package io.stave.engine.keydir;
  * <p>A record and its copy from a merge have the same sequence; {@link RecordOrder} breaks the tie. Offering a record
  * again changes nothing. Neither the result nor the set of records reported as lost depends on the order of the offers.
  *
- * <p>The {@link #keydir} accepts writes while it is being filled. They win over every offered record.
- *
  * @param <K> the type of the keydir
  */
 public interface KeydirFiller<K extends KeyDirectory> extends AutoCloseable {
@@ -27,30 +25,15 @@ public interface KeydirFiller<K extends KeyDirectory> extends AutoCloseable {
      */
     void expect(long keys);
 
-    /**
-     * The keydir that is being filled. Until {@link #finish} returns, use {@link #lookUp} instead of its {@code find};
-     * a removal leaves a tombstone, and a write reports a previous location only if that has been offered already.
-     */
+    /** The keydir that is being filled. Before {@link #finish}, only a {@link StripeFiller} can make it usable. */
     K keydir();
-
-    /**
-     * Offers {@code newest} the record that the keydir holds for a key, which may be a tombstone. Takes no lock. Once
-     * {@link #finish} has begun, the order of the record may be lost, but not whether it is a tombstone.
-     */
-    void lookUp(long high, int low, Key key, NewestRecord newest);
 
     /**
      * Drops the tombstones and sequences. Call it after all feeds are flushed; later offers throw.
      *
-     * @param checkCancelled runs between the parts of the keydir; if it throws, {@link #lookUp} and writes still work
      * @throws IllegalStateException if it was called before
      */
-    K finish(Runnable checkCancelled);
-
-    /** As {@link #finish(Runnable)}, without cancellation. */
-    default K finish() {
-        return finish(() -> {});
-    }
+    K finish();
 
     /** Closes the keydir, unless {@link #finish} has returned it. */
     @Override

@@ -56,7 +56,7 @@ public final class Location {
     public void set(int newSegment, long packed) {
         segment = newSegment;
         offset = offset(packed);
-        length = (int) (packed >>> FLAG_BITS) & MAX_LENGTH;
+        length = length(packed);
         flags = (int) packed & MAX_FLAGS;
     }
 
@@ -80,6 +80,10 @@ public final class Location {
      */
     public static long relocate(long packed, int offset, int length) {
         return pack(offset, length, (int) packed & MAX_FLAGS);
+    }
+
+    static int length(long packed) {
+        return (int) (packed >>> FLAG_BITS) & MAX_LENGTH;
     }
 
     /** Extracts the offset from a packed word. */

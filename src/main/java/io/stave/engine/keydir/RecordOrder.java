@@ -12,10 +12,13 @@ public final class RecordOrder {
     private static final long TOMBSTONE = 1;
 
     /** The order of a put made while the keydir is being filled. It is newer than every record on disk. */
-    public static final long LIVE_PUT = -2;
+    static final long LIVE_PUT = -2;
 
     /** The same for a removal. */
-    public static final long LIVE_TOMBSTONE = LIVE_PUT | TOMBSTONE;
+    static final long LIVE_TOMBSTONE = LIVE_PUT | TOMBSTONE;
+
+    /** Stands for the lack of a record: a tombstone that is older than everything. */
+    static final long NONE = TOMBSTONE;
 
     private RecordOrder() {}
 

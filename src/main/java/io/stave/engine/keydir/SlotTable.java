@@ -108,6 +108,16 @@ final class SlotTable {
         return (long) LONG.get(buffer, at + PACKED);
     }
 
+    /** Returns the first occupied slot at or after {@code at}, or -1. */
+    int nextOccupied(int at) {
+        for (int i = at; i < end; i += SLOT) {
+            if (high(i) != 0) {
+                return i;
+            }
+        }
+        return -1;
+    }
+
     /** Returns the first empty slot at or after {@code at}, or -1. */
     int gap(int at) {
         for (int i = at; i < end; i += SLOT) {
@@ -179,6 +189,15 @@ final class SlotTable {
         return copy;
     }
 
+    /** Copies all slots verbatim, unless {@code target} is too small. */
+    boolean copySlotsTo(ByteBuffer target) {
+        if (target.capacity() < end) {
+            return false;
+        }
+        target.put(0, buffer, 0, end);
+        return true;
+    }
+
     /** Returns a view without the sequence column, which the caller must retire through this table. */
     SlotTable withoutSequences() {
         return new SlotTable(slots, homes, buffer, null);
@@ -210,7 +229,7 @@ final class SlotTable {
         return buffer.capacity() + (sequences == null ? 0L : sequences.capacity());
     }
 
-    private static SlotTable allocate(int slots, int homes, boolean withSequences, TableMemory memory) {
+    static SlotTable allocate(int slots, int homes, boolean withSequences, TableMemory memory) {
         ByteBuffer buffer = TableSizing.allocate(slots, SLOT, memory);
         if (!withSequences) {
             return new SlotTable(slots, homes, buffer, null);
@@ -249,7 +268,7 @@ final class SlotTable {
         }
     }
 
-    private long high(int at) {
+    long high(int at) {
         return (long) LONG.get(buffer, at);
     }
 
@@ -261,7 +280,7 @@ final class SlotTable {
      * Maps the 32 bits after the stripe bits to a home slot by multiply-shift, which is monotonic and preserves
      * uniformity.
      */
-    private static int homeSlot(long high, int homes) {
+    static int homeSlot(long high, int homes) {
         return (int) ((((high << STRIPE_BITS) >>> Integer.SIZE) * homes) >>> Integer.SIZE);
     }
 }

@@ -3,13 +3,15 @@ package io.stave.engine.keydir;
 import java.io.UncheckedIOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One stripe of a {@link CompactKeydir}: a table, a monitor for writers, and a seqlock stamp for readers. See that
  * class for the protocol.
  *
- * <p>While it is being filled, a stripe also holds tombstones and sequences; see {@link KeydirFiller}.
+ * <p>While it is being filled, a stripe passes lookups and writes to its {@link StripeFiller}.
  */
 final class Stripe {
 
@@ -51,22 +53,30 @@ final class Stripe {
     // The number of readers that are retrying.
     private volatile int waiting;
 
-    // Guarded by this.
-    private boolean filling;
-    private int tombstones;
-    private int expectedSlots;
+    // Null once the stripe is loaded. Changes in a write section, together with the table.
+    private volatile @Nullable StripeFiller filler;
 
-    @SuppressWarnings("UnusedVariable")
-    private long prefetched; // keeps the prefetch loads from being optimized away
-
-    Stripe(TableMemory memory, boolean filling) {
+    Stripe(TableMemory memory) {
         this.memory = memory;
-        this.filling = filling;
+    }
+
+    /** Starts filling this empty stripe. */
+    StripeFiller startFilling() {
+        StripeFiller started = new StripeFiller(this, memory);
+        filler = started;
+        return started;
+    }
+
+    boolean isFilling() {
+        return filler != null;
     }
 
     // ---- readers, without the monitor
 
     boolean find(long high, int low, Location out) {
+        if (filler != null) {
+            return findWhileFilling(high, low, out);
+        }
         int outcome = attempt(high, low, out);
         return outcome == RETRY ? retryFind(high, low, out) : outcome == FOUND;
     }
@@ -122,21 +132,22 @@ final class Stripe {
         }
     }
 
-    /** As {@link KeydirFiller#lookUp}. Separate from {@link #find}, which must not pay for the sequence column. */
-    void lookUp(long high, int low, NewestRecord newest) {
+    /** Separate from {@link #attempt}, which must not pay for the sequence column. */
+    private boolean findWhileFilling(long high, int low, Location out) {
         for (int tries = 1; ; tries++) {
             long before = (long) STAMP.getAcquire(this);
+            StripeFiller filling = filler;
+            if (filling == null) {
+                return find(high, low, out);
+            }
             SlotTable current = openTable();
             int at = current.search(high, low);
-            long order = at < 0 ? 0 : current.sequence(at);
+            long order = at < 0 ? RecordOrder.NONE : current.sequence(at);
             int segment = at < 0 ? 0 : current.segment(at);
             long packed = at < 0 ? 0 : current.packed(at);
             VarHandle.acquireFence();
             if ((before & 1) == 0 && (long) STAMP.getOpaque(this) == before) {
-                if (at >= 0) {
-                    newest.offer(order, segment, packed);
-                }
-                return;
+                return filling.find(high, low, order, segment, packed, out);
             }
             backOff(tries);
         }
@@ -151,6 +162,12 @@ final class Stripe {
         return count;
     }
 
+    /** The number of live keys, which is an estimate until the stripe is loaded. */
+    int keys() {
+        StripeFiller filling = filler;
+        return filling == null ? count : filling.savedKeys();
+    }
+
     int slots() {
         return table.slots;
     }
@@ -162,8 +179,8 @@ final class Stripe {
     // ---- writers, holding the monitor
 
     synchronized boolean put(long high, int low, int segment, long packed, Location previous) {
-        if (filling) {
-            return offer(high, low, RecordOrder.LIVE_PUT, segment, packed, true, previous);
+        if (filler != null) {
+            return filler.offer(high, low, RecordOrder.LIVE_PUT, segment, packed, true, previous);
         }
         SlotTable current = openTable();
         int at = current.search(high, low);
@@ -177,9 +194,9 @@ final class Stripe {
     }
 
     synchronized boolean remove(long high, int low, Location previous) {
-        if (filling) {
-            // An older put may still be offered.
-            return offer(high, low, RecordOrder.LIVE_TOMBSTONE, 0, 0, true, previous);
+        if (filler != null) {
+            // The saved table may hold the key.
+            return filler.offer(high, low, RecordOrder.LIVE_TOMBSTONE, 0, 0, true, previous);
         }
         int at = openTable().search(high, low);
         if (at < 0) {
@@ -190,7 +207,7 @@ final class Stripe {
     }
 
     synchronized boolean removeIf(long high, int low, int segment, int offset, Location previous) {
-        int at = openTable().search(high, low);
+        int at = loadedTable().search(high, low);
         if (at < 0 || !pointsTo(table, at, segment, offset)) {
             return false;
         }
@@ -215,113 +232,57 @@ final class Stripe {
 
     synchronized boolean replace(
             long high, int low, int segment, int offset, int newSegment, int newOffset, int newLength) {
-        SlotTable current = openTable();
+        SlotTable current = loadedTable();
         int at = current.search(high, low);
         if (at < 0 || !pointsTo(current, at, segment, offset)) {
             return false;
         }
-        overwrite(
-                current,
-                at,
-                newSegment,
-                Location.relocate(current.packed(at), newOffset, newLength),
-                current.sequence(at));
+        overwrite(current, at, newSegment, Location.relocate(current.packed(at), newOffset, newLength), 0);
         return true;
     }
 
-    /**
-     * Adds a record unless the key has a newer one. {@code order} is a {@link RecordOrder}.
-     *
-     * @param live whether this is a new write, which always wins
-     * @param superseded receives the location of the superseded put, if any
-     * @return whether a put was superseded; superseded tombstones are not reported
-     */
-    private boolean offer(long high, int low, long order, int segment, long packed, boolean live, Location superseded) {
-        SlotTable current = openTable();
-        int at = current.search(high, low);
-        if (at < 0) {
-            insert(~at, high, low, segment, packed, order);
-            tombstones += RecordOrder.tombstones(order);
-            return false;
-        }
-        long presentOrder = current.sequence(at);
-        int presentSegment = current.segment(at);
-        long presentPacked = current.packed(at);
-        int newer = live ? 1 : RecordOrder.compare(order, segment, packed, presentOrder, presentSegment, presentPacked);
-        if (newer > 0) {
-            overwrite(current, at, segment, packed, order);
-            tombstones += RecordOrder.tombstones(order) - RecordOrder.tombstones(presentOrder);
-            superseded.set(presentSegment, presentPacked);
-            return !RecordOrder.isTombstone(presentOrder);
-        }
-        superseded.set(segment, packed);
-        return newer < 0 && !RecordOrder.isTombstone(order);
-    }
-
-    /** Makes the next batch grow the table to {@code slots}, so that the loading threads share that work. */
-    synchronized void expect(int slots) {
-        expectedSlots = slots;
-    }
-
-    /** Offers a batch from a {@link CompactFeed}. */
-    synchronized void offerAll(long[] batch, int count, Location superseded, RecordFeed.SupersededListener losses) {
-        if (!filling) {
-            throw new IllegalStateException("the filler has finished");
-        }
-        if (count > 0 && openTable().slots < expectedSlots) {
-            replaceTable(expectedSlots, Math.max(TableSizing.tail(expectedSlots), tail()));
-        }
-        SlotTable current = openTable();
-        for (int i = 0; i < count; i++) {
-            prefetched += current.prefetch(batch[i * CompactFeed.WORDS]);
-        }
-        for (int i = 0; i < count; i++) {
-            int at = i * CompactFeed.WORDS;
-            long lowAndSegment = batch[at + 1];
-            if (offer(
-                    batch[at],
-                    (int) (lowAndSegment >>> Integer.SIZE),
-                    batch[at + 2],
-                    (int) lowAndSegment,
-                    batch[at + 3],
-                    false,
-                    superseded)) {
-                losses.onSuperseded(superseded);
-            }
+    /** Makes the table at least this large. */
+    synchronized void growTo(int slots) {
+        if (openTable().slots < slots) {
+            replaceTable(slots, Math.max(TableSizing.tail(slots), tail()));
         }
     }
 
-    /** Drops tombstones and sequences. Readers may use the old table until the next write. */
-    synchronized void finishFilling() {
-        SlotTable loaded = openTable();
-        int live = count - tombstones;
-        boolean sparse = isOversized(live, loaded.slots);
-        if (live > 0 && tombstones == 0 && !sparse) {
-            table = loaded.withoutSequences();
-            loaded.retireSequences(memory);
-        } else {
-            int slots = sparse ? TableSizing.withHeadroom(live) : loaded.slots;
-            table = live == 0 ? SlotTable.EMPTY : loaded.copy(slots, TableSizing.tail(slots), false, false, memory);
-            loaded.retire(memory);
-        }
-        count = live;
-        tombstones = 0;
-        filling = false;
+    /** Ends filling with this table. The caller retires the previous one. */
+    synchronized void filled(SlotTable loaded, int keys) {
+        beginChange();
+        table = loaded;
+        filler = null;
+        endChange();
+        count = keys;
+    }
+
+    /** As {@link CompactKeydir#copyTable}. */
+    synchronized @Nullable TableShape copyTo(ByteBuffer target) {
+        SlotTable current = loadedTable();
+        return current.copySlotsTo(target) ? new TableShape(count, current.slots, current.homes) : null;
     }
 
     synchronized void forEach(int flags, Location into, Consumer<Location> visitor) {
-        openTable().forEach(flags, into, visitor);
+        loadedTable().forEach(flags, into, visitor);
     }
 
     synchronized void close() {
         SlotTable last = table;
         table = SlotTable.CLOSED;
         count = 0;
-        tombstones = 0;
         last.retire(memory);
     }
 
-    private SlotTable openTable() {
+    private SlotTable loadedTable() {
+        SlotTable current = openTable();
+        if (isFilling()) {
+            throw new IllegalStateException("the keydir is still loading");
+        }
+        return current;
+    }
+
+    SlotTable openTable() {
         SlotTable current = table;
         if (current == SlotTable.CLOSED) {
             throw closed();
@@ -330,7 +291,7 @@ final class Stripe {
     }
 
     /** Inserts a slot at {@code place}, shifting the following ones right. */
-    private void insert(int place, long high, int low, int segment, long packed, long sequence) {
+    void insert(int place, long high, int low, int segment, long packed, long sequence) {
         int at = place;
         if (count >= TableSizing.limit(table.slots)) {
             int slots = table.slots == 0 ? TableSizing.slotsFor(1) : TableSizing.next(table.slots);
@@ -375,19 +336,14 @@ final class Stripe {
         return keys < slots / 3 && TableSizing.withHeadroom(keys) < slots;
     }
 
-    /** Whether a fully loaded table is larger than incremental growth would have made it. */
-    private static boolean isOversized(int keys, int slots) {
-        return keys < slots - slots / 3 && TableSizing.withHeadroom(keys) < slots;
-    }
-
     /** Replaces the table with a resized copy. Readers may use the old one until the next write. */
     private void replaceTable(int slots, int tail) {
         SlotTable old = table;
-        table = old.copy(slots, tail, filling, true, memory);
+        table = old.copy(slots, tail, isFilling(), true, memory);
         old.retire(memory);
     }
 
-    private void overwrite(SlotTable current, int at, int segment, long packed, long sequence) {
+    void overwrite(SlotTable current, int at, int segment, long packed, long sequence) {
         beginChange();
         current.setLocation(at, segment, packed, sequence);
         endChange();

@@ -1,10 +1,12 @@
 package io.stave.engine.readonly;
 
+import io.stave.RecoveryProgress;
 import io.stave.RecoveryReport;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.KeydirMemory;
 import io.stave.engine.common.ProgressMeter;
 import io.stave.engine.format.compression.Dictionary;
+import io.stave.engine.format.image.KeydirImage;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.ScanResult;
@@ -23,7 +25,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds a {@link ReadView} from scratch while a writer may be active. It is the read-only counterpart of
@@ -47,6 +51,7 @@ final class FullRefresh {
     private final List<ListedSegment> sealed = new ArrayList<>();
     private final List<UnsealedSegment> unsealedSegments = new ArrayList<>();
     private final List<SyncedPrefix> parts = new ArrayList<>();
+    private @Nullable KeydirImage image;
 
     // Set by {@code load}.
     private int unsealedScanned;
@@ -74,7 +79,7 @@ final class FullRefresh {
     }
 
     /**
-     * Maps the synced part of every segment in the MANIFEST.
+     * Maps the synced part of every segment in the MANIFEST, and the keydir image. {@link #load} must follow.
      *
      * @param thorough see {@link LogTailer#ends}
      * @throws java.nio.file.NoSuchFileException if a segment has been deleted
@@ -92,6 +97,17 @@ final class FullRefresh {
                 unsealedSegments.add(unsealed(listed));
             }
         }
+        KeydirImage mapped = KeydirImage.map(directory);
+        try {
+            pinLog(thorough);
+        } catch (IOException | RuntimeException | Error e) {
+            mapped.release();
+            throw e;
+        }
+        image = mapped;
+    }
+
+    private void pinLog(boolean thorough) throws IOException {
         long[] ends = log.ends(unsealedSegments, manifest, thorough);
         for (int i = 0; i < ends.length; i++) {
             UnsealedSegment unsealed = unsealedSegments.get(i);
@@ -110,11 +126,13 @@ final class FullRefresh {
         KeydirMemory memory = new KeydirMemory(directory, retire);
         // Read-only stores always use the compact keydir, regardless of the writer's choice.
         KeydirLoad.Settings loading = new KeydirLoad.Settings(new CompactKeydirFactory(memory), retire, settings);
-        KeydirLoad load = new KeydirLoad(directory, mappedSegments::open, hash, loading, progress);
+        KeydirLoad load = new KeydirLoad(directory, mappedSegments::open, Objects.requireNonNull(image), hash, loading);
         try {
-            load.loadNow(sealed);
-            List<Segment> segments = sealedSegments();
-            segments.addAll(replay(load));
+            progress.begin(RecoveryProgress.Phase.LOAD, KeydirLoad.bytes(manifest));
+            List<Segment> segments = replay(load);
+            load.loadNow(manifest, segments.stream().map(Segment::listed).toList(), progress);
+            progress.end();
+            segments.addAll(sealedSegments());
             load.attach(segments);
             long version =
                     segments.stream().mapToLong(Segment::maxSequence).max().orElse(0);
@@ -123,6 +141,19 @@ final class FullRefresh {
         } catch (IOException | RuntimeException | Error e) {
             load.abandon();
             memory.close();
+            throw e;
+        }
+    }
+
+    /** Like {@link #load}, but also waits for a deferred load. */
+    ReadView loadFully() throws IOException {
+        ReadView view = load(new ProgressMeter(RecoveryProgress.NONE));
+        try {
+            view.load().start(failure -> {});
+            view.load().await();
+            return view;
+        } catch (RuntimeException | Error e) {
+            view.freeKeydir();
             throw e;
         }
     }

@@ -2,7 +2,6 @@ package io.stave.engine.readonly;
 
 import io.stave.CorruptionException;
 import io.stave.Options;
-import io.stave.RecoveryProgress;
 import io.stave.RecoveryProgress.Phase;
 import io.stave.RecoveryReport;
 import io.stave.SegmentStats;
@@ -183,15 +182,14 @@ public final class SecondaryStore {
                 FullRefresh load = attempt(directory, manifest, listed -> {
                     FullRefresh pinned =
                             new FullRefresh(directory, hash, log, reclaimer::retire, listed, mappedSegments, settings);
-                    pinned.pin(true);
                     checkOrphans(directory, listed);
+                    pinned.pin(true);
                     return pinned;
                 });
                 progress.end();
                 ReadView view = includeDroppedDeletes(load.load(progress));
                 mappedSegments.keepMapped(view.mappings());
-                RecoveryReport unused =
-                        view.load().report(load.report(view, Duration.ofNanos(System.nanoTime() - started)));
+                view.load().opened(load.report(view, Duration.ofNanos(System.nanoTime() - started)));
                 SecondaryStore store = new SecondaryStore(
                         directory,
                         events,
@@ -309,16 +307,9 @@ public final class SecondaryStore {
         }
         firstLoad.await(); // the load reads mappings that this refresh will release
         shown.segments().all().forEach(mappedSegments::reuse);
-        FullRefresh load = new FullRefresh(
-                directory,
-                hash,
-                log,
-                reclaimer::retire,
-                manifest,
-                mappedSegments,
-                settings.withEagerKeys(Long.MAX_VALUE));
+        FullRefresh load = new FullRefresh(directory, hash, log, reclaimer::retire, manifest, mappedSegments, settings);
         load.pin(false);
-        return () -> replace(shown, load.load(new ProgressMeter(RecoveryProgress.NONE)));
+        return () -> replace(shown, load.loadFully());
     }
 
     private void loadFailed(Throwable failure) {

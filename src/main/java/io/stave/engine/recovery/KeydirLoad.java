@@ -4,37 +4,36 @@ import io.stave.RecoveryProgress;
 import io.stave.RecoveryReport;
 import io.stave.StoreClosedException;
 import io.stave.engine.common.EngineSettings;
-import io.stave.engine.common.Parallel;
 import io.stave.engine.common.ProgressMeter;
-import io.stave.engine.format.hint.BadHintException;
-import io.stave.engine.format.hint.HintLookup;
+import io.stave.engine.format.image.KeydirImage;
+import io.stave.engine.format.image.TableHeader;
 import io.stave.engine.format.manifest.ListedSegment;
-import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.RecordVisitor;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.keydir.CompactFiller;
+import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.KeydirFactory;
 import io.stave.engine.keydir.KeydirFiller;
-import io.stave.engine.recovery.LoadingKeydir.Pending;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Loads the keydir when a store is opened, whether writable or read-only.
  *
- * <p>A small store is loaded during the open. A large one loads only the segments without a usable hint file, and
- * defers the rest to a {@link BackgroundLoad}, newest first. Meanwhile a {@link LoadingKeydir} serves reads and writes.
- * Anything that needs the whole keydir or exact live byte counts, merges in particular, must {@link #await} the load.
+ * <p>Without a keydir image, the open loads all hints. With one, it replays only what came after, and defers copying
+ * the image into memory to a {@link BackgroundLoad}. Reads and writes work meanwhile. Anything that needs the whole
+ * keydir or exact live byte counts, merges in particular, must {@link #await} the load.
  *
  * <p>The opening thread calls {@link #loadNow}, {@link #attach} and {@link #start}, in that order. The other methods
  * are thread-safe.
@@ -46,121 +45,90 @@ public final class KeydirLoad {
      *
      * @param retire runs a task once all current readers have left
      */
-    public record Settings(KeydirFactory<?> maker, Consumer<Runnable> retire, EngineSettings engine) {
+    public record Settings(KeydirFactory<?> factory, Consumer<Runnable> retire, EngineSettings engine) {
 
         int threads() {
             return engine.inline() ? 1 : Runtime.getRuntime().availableProcessors();
         }
     }
 
-    private final StoreDirectory directory;
-    private final SegmentVerifier.Opener files;
+    /** Caps the initial size of a keydir that is loaded in one pass, since most records may be dead. */
+    private static final long MAX_EXPECTED_KEYS = 1 << 20;
+
+    private final KeydirImage image;
     private final KeyHash hash;
     private final Settings settings;
     private final KeydirFiller<?> filler;
-    private final RecordLoader<?> records;
-    private final SegmentLoader eager;
-    private final SegmentLoader deferred;
+    private final RecordLoader records;
+    private final SegmentLoader loader;
     private final BackgroundLoad background;
 
     // Set by the opening thread.
-    private @Nullable LoadingKeydir loading;
-    private long expectedKeys;
+    private @Nullable StripeLoader stripes;
+    private boolean deferred;
+    private List<ListedSegment> sealed = List.of();
+    private @Nullable RecoveryReport reportOfOpen;
 
     /** The segments and their lengths as of the end of the open. */
     private List<Segment> segments = List.of();
 
     private long[] lengths = {};
+    private volatile long keysLoaded;
 
-    private volatile @Nullable RecoveryReport report;
-
-    /** Reads hints from {@code directory} and segments through {@code files}. */
+    /** Reads hints from {@code directory} and segments through {@code files}. Takes ownership of {@code image}. */
     public KeydirLoad(
             StoreDirectory directory,
             SegmentVerifier.Opener files,
+            KeydirImage image,
             KeyHash hash,
-            Settings settings,
-            ProgressMeter progress) {
-        this.directory = directory;
-        this.files = files;
+            Settings settings) {
+        this.image = image;
         this.hash = hash;
         this.settings = settings;
-        this.filler = settings.maker.filler();
+        this.filler = settings.factory.filler();
         this.background = new BackgroundLoad(directory.path(), settings.engine.scheduler());
-        this.records = new RecordLoader<>(directory, hash, filler, background::checkCancelled);
-        this.eager = segmentLoader(progress);
-        this.deferred = segmentLoader(new ProgressMeter(RecoveryProgress.NONE));
+        this.records = new RecordLoader(hash, filler, background::checkCancelled);
+        this.loader = new SegmentLoader(directory, files, image, hash, records, settings);
     }
 
-    private SegmentLoader segmentLoader(ProgressMeter progress) {
-        return new SegmentLoader(
-                directory, files, hash, records, progress, settings.threads(), settings.maker.holdsKeys());
-    }
-
-    /**
-     * Returns a visitor that loads the records of an unsealed segment. Use it from one thread, before {@link #attach}.
-     */
+    /** Returns a visitor that loads the records of an unsealed segment. Use it before {@link #loadNow}. */
     public RecordVisitor visitor(long segmentId) {
         return records.visitor(segmentId);
     }
 
-    /** Loads the sealed segments that cannot be deferred, and checks that the others exist. */
-    public void loadNow(List<ListedSegment> sealed) throws IOException {
-        loadNow(sealed, List.of(), 0);
+    /**
+     * Loads as much as requests need, and checks that all sealed segments exist.
+     *
+     * @param log the parts of unsealed segments that were {@linkplain #visitor visited}
+     * @param progress advanced by up to {@link #bytes} of the manifest
+     */
+    public void loadNow(Manifest manifest, List<ListedSegment> log, ProgressMeter progress) throws IOException {
+        records.flush();
+        sealed = manifest.segments().stream().filter(ListedSegment::isSealed).toList();
+        loader.check(sealed);
+        loader.reportTo(progress);
+        if (filler instanceof CompactFiller compact) {
+            image.validate(
+                    manifest, hash, Stream.concat(sealed.stream(), log.stream()).toList());
+            stripes = new StripeLoader(compact, image, sealed, loader, records, background, settings);
+            stripes.replay(log);
+            deferred = !stripes.unfinished().isEmpty();
+        } else {
+            image.release();
+            filler.expect(Math.min(
+                    MAX_EXPECTED_KEYS,
+                    sealed.stream().mapToLong(loader::entries).sum()));
+            loader.load(sealed, segment -> RecordSelection.ALL, CompactKeydir.stripes());
+        }
+        loader.reportTo(new ProgressMeter(RecoveryProgress.NONE));
     }
 
-    /** Also runs {@code others}, which load the unsealed segments in {@code all} and read {@code bytes} in total. */
-    void loadNow(List<ListedSegment> all, List<SegmentLoader.Task> others, long bytes) throws IOException {
-        List<Pending> pending = defer(all);
-        List<ListedSegment> now = new ArrayList<>(all);
-        if (!pending.isEmpty()) {
-            loading = new LoadingKeydir(filler, pending, this::awaitLoaded);
-            for (Pending each : pending) {
-                SegmentVerifier.check(files, each.segment());
-                expectedKeys += each.hint().reader().entries();
-            }
-            now.removeAll(pending.stream().map(Pending::segment).collect(Collectors.toSet()));
-        }
-        long keys = records.estimate(now);
-        expectedKeys += keys;
-        filler.expect(keys);
-        eager.load(now.stream().filter(ListedSegment::isSealed).toList(), others, bytes);
-    }
-
-    /** Returns the segments to load in the background, newest first. Empty for a small store. */
-    private List<Pending> defer(List<ListedSegment> all) {
-        List<Pending> pending = new ArrayList<>();
-        if (all.stream().mapToLong(ListedSegment::length).sum() / RecordFormat.HEADER_LENGTH
-                <= settings.engine.eagerKeys()) {
-            return pending;
-        }
-        long entries = 0;
-        for (ListedSegment segment : all) {
-            HintLookup hint = segment.isSealed() ? usableHint(segment) : null;
-            if (hint != null) {
-                pending.add(new Pending(segment, hint));
-                entries += hint.reader().entries();
-            }
-        }
-        if (entries <= settings.engine.eagerKeys()) {
-            pending.forEach(each -> each.hint().release());
-            pending.clear();
-        }
-        pending.sort(Comparator.comparingLong(each -> -each.segment().maxSequence()));
-        return pending;
-    }
-
-    private @Nullable HintLookup usableHint(ListedSegment segment) {
-        try {
-            HintLookup hint = HintLookup.open(directory, segment, hash);
-            if (settings.maker.holdsKeys() && SegmentLoader.mayLackKeys(hint.reader(), segment)) {
-                hint.release();
-                return null;
-            }
-            return hint;
-        } catch (BadHintException e) {
-            return null; // reported when the segment is loaded
-        }
+    /** The total length of the sealed segments, which is the unit of progress. */
+    public static long bytes(Manifest manifest) {
+        return manifest.segments().stream()
+                .filter(ListedSegment::isSealed)
+                .mapToLong(ListedSegment::length)
+                .sum();
     }
 
     /**
@@ -171,68 +139,93 @@ public final class KeydirLoad {
         segments = List.copyOf(mapped);
         lengths = mapped.stream().mapToLong(Segment::length).toArray();
         mapped.forEach(segment -> segment.addLive(segment.length()));
-        records.flushAll();
-        if (loading == null) {
+        if (!deferred) {
             finish();
         }
     }
 
     private void finish() {
-        KeyDirectory unused = records.finish();
+        keysLoaded = filler.finish().count();
         for (int i = 0; i < lengths.length; i++) {
             Segment segment = segments.get(i);
             records.tally(segment.id()).addTo(segment);
             segment.addLive(-lengths[i]);
+            TableHeader.SegmentEntry saved = image.sealedSegment(segment.id());
+            if (saved != null) {
+                segment.addExpired(saved.expiredBytes()); // swept keys are not in the image
+            }
         }
         segments = List.of();
     }
 
     /** The keydir that serves reads and writes. */
     public KeyDirectory keydir() {
-        return loading == null ? filler.keydir() : loading;
+        return filler.keydir();
     }
 
     /** Whether part of the load was deferred to the background. */
     public boolean isDeferred() {
-        return loading != null;
+        return deferred;
     }
 
-    /** Adds the load statistics to the open's report. A deferred load updates it again when it completes. */
-    public RecoveryReport report(RecoveryReport found) {
-        RecoveryReport atOpen =
-                withLoaded(found, eager, loading == null ? filler.keydir().count() : 0);
-        report = atOpen;
-        return atOpen;
+    /** The image that the open found. Only its metadata may be used. */
+    public KeydirImage image() {
+        return image;
+    }
+
+    /** Estimates how many records were written or moved after a usable table of the image was saved. */
+    public long lag(int stripe) {
+        return Objects.requireNonNull(stripes).lag(stripe);
+    }
+
+    /** Sets what the open found, to which {@link #report} adds the statistics of the load. */
+    public void opened(RecoveryReport found) {
+        reportOfOpen = found;
     }
 
     /** The report so far, which is final after {@link #await}. */
     public RecoveryReport report() {
-        return Objects.requireNonNull(report);
-    }
-
-    private static RecoveryReport withLoaded(RecoveryReport report, SegmentLoader loader, long keys) {
+        RecoveryReport open = Objects.requireNonNull(reportOfOpen);
         return new RecoveryReport(
-                report.duration(),
-                report.created(),
-                report.clean(),
-                report.segments(),
-                false,
-                null,
-                report.segmentsFromHints() + loader.fromHints(),
-                report.segmentsScanned() + loader.scanned(),
-                report.segmentsSealed(),
-                report.bytesScanned() + loader.bytesScanned(),
-                keys,
-                Stream.concat(report.hintsRejected().stream(), loader.rejected().stream())
-                        .toList(),
-                report.cuts(),
-                report.droppedSegments(),
-                report.strayFilesDeleted());
+                open.duration(),
+                open.created(),
+                open.clean(),
+                open.segments(),
+                usesImage(),
+                describeRejectedTables(),
+                loader.fromHints(),
+                open.segmentsScanned() + loader.scanned(),
+                open.segmentsSealed(),
+                open.bytesScanned() + loader.bytesScanned(),
+                keysLoaded,
+                loader.rejected(),
+                open.cuts(),
+                open.droppedSegments(),
+                open.strayFilesDeleted());
     }
 
-    /** The segments whose hint file was found to be missing or corrupt during the open. */
-    List<ListedSegment> withoutHint() {
-        return eager.withoutHint();
+    private boolean usesImage() {
+        return IntStream.range(0, CompactKeydir.stripes()).anyMatch(image::isUsable);
+    }
+
+    private @Nullable String describeRejectedTables() {
+        Map<String, String> rejected = image.rejected();
+        if (rejected.isEmpty()) {
+            return null;
+        }
+        Map.Entry<String, String> first = rejected.entrySet().iterator().next();
+        String others = rejected.size() == 1 ? "" : " and " + (rejected.size() - 1) + " more";
+        return first.getKey() + others + ": " + first.getValue();
+    }
+
+    /** Returns the segments whose hint file was found to be missing or corrupt since the last call. */
+    public List<ListedSegment> takeWithoutHint() {
+        return loader.takeWithoutHint();
+    }
+
+    /** The segments whose hint file the load did not need, and so has not verified. */
+    public List<ListedSegment> unread() {
+        return sealed.stream().filter(segment -> !loader.hasRead(segment)).toList();
     }
 
     /** Callbacks of a deferred load, invoked on the loading thread. */
@@ -241,59 +234,40 @@ public final class KeydirLoad {
         /** Called when the keydir is complete, before {@link #await} returns. */
         default void filled() throws IOException {}
 
-        /** Called after {@link #filled}, with the segments whose hint file turned out to be corrupt. */
-        default void completed(List<ListedSegment> withoutHint) {}
+        /** Called after the waiters have been released. */
+        default void completed() {}
 
-        /** Called if the load fails. Lookups that avoid the corrupt hint files still work. */
+        /** Called if the load fails. Lookups that avoid the damaged parts of the image still work. */
         void failed(Throwable failure);
     }
 
     /** Starts the deferred load, if there is one. */
     public void start(Observer observer) {
-        LoadingKeydir keydir = loading;
-        if (keydir == null) {
+        if (!deferred) {
             background.skip();
             return;
         }
         background.start(
                 () -> {
-                    filler.expect(expectedKeys);
-                    Parallel.forEach(SegmentLoader.THREAD, keydir.pending(), settings.threads(), this::load);
+                    boolean unused = finishStripes(CompactKeydir.stripes());
                     finish();
-                    keydir.filled();
-                    report = withLoaded(report(), deferred, keydir.count());
                     observer.filled();
                 },
-                () -> observer.completed(deferred.withoutHint()),
+                observer::completed,
                 observer::failed);
     }
 
-    private void load(Pending each) throws IOException {
-        background.checkCancelled();
-        deferred.load(each.segment());
-        records.flush();
-        Objects.requireNonNull(loading).loaded(each);
-        background.progressed();
-        settings.retire.accept(each.hint()::release);
-    }
-
-    /** For tests: loads the newest deferred segment of an inline store. Returns whether there was one. */
-    public boolean loadNext() throws IOException {
-        List<Pending> pending = loading == null ? List.of() : loading.pending();
-        if (!pending.isEmpty()) {
-            load(pending.get(0));
+    /**
+     * Loads up to {@code max} deferred stripes on the calling thread, and returns whether there were any. Tests use it
+     * to step through the load of an inline store.
+     */
+    public boolean finishStripes(int max) throws IOException {
+        if (stripes == null) {
+            return false;
         }
-        return !pending.isEmpty();
-    }
-
-    /** Called by a lookup that hit a corrupt hint file, possibly under the write queue's lock. */
-    private void awaitLoaded(Pending damaged) {
-        if (settings.engine.inline()) {
-            background.runStep(() -> load(damaged));
-        } else {
-            background.awaitUntil(
-                    () -> !Objects.requireNonNull(loading).pending().contains(damaged));
-        }
+        List<Integer> unfinished = stripes.unfinished();
+        stripes.finish(unfinished.subList(0, Math.min(max, unfinished.size())));
+        return !unfinished.isEmpty();
     }
 
     /** Whether the keydir is fully loaded. */
@@ -325,10 +299,8 @@ public final class KeydirLoad {
         background.cancel();
     }
 
-    /** Releases the hint files after a failed open. The tables are freed by the owner of the keydir's memory. */
+    /** Unmaps the image, which no thread may be reading. The owner of the keydir's memory frees the tables. */
     public void abandon() {
-        if (loading != null) {
-            loading.pending().forEach(each -> each.hint().release());
-        }
+        image.release();
     }
 }

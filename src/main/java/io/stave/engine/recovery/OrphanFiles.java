@@ -215,7 +215,7 @@ public final class OrphanFiles {
                         .anyMatch(segment -> segment.storeId().equals(manifest.storeId()))
                 || (retention != null
                         && !epochs.isEmpty()
-                        && retention.from() > epochs.get(0).last());
+                        && retention.from() > manifest.history().inheritedCeiling(manifest.storeId()));
     }
 
     /** Returns a file's header, or null if it is unreadable or invalid, as it may be after a crash. */

@@ -1,32 +1,26 @@
 package io.stave.engine.recovery;
 
 import io.stave.CorruptionException;
-import io.stave.FormatVersionException;
 import io.stave.StoreIOException;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.hint.HintVisitor;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.KeyEntry;
-import io.stave.engine.format.segment.RecordEstimate;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordVisitor;
 import io.stave.engine.format.segment.SegmentScanner;
 import io.stave.engine.io.FileWindow;
 import io.stave.engine.io.ReadableFile;
-import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
-import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.KeydirFiller;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.keydir.RecordFeed;
-import io.stave.engine.segments.SegmentHint;
 import io.stave.engine.segments.SegmentTally;
 import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.agrona.collections.Long2LongCounterMap;
@@ -35,22 +29,17 @@ import org.agrona.collections.Long2LongCounterMap;
  * Feeds records to a {@link KeydirFiller} during recovery, and accumulates each segment's {@link SegmentTally}. Records
  * may arrive in any order, since the highest sequence of a key wins (I3), but each only once. Thread-safe.
  */
-public final class RecordLoader<K extends KeyDirectory> {
+public final class RecordLoader {
 
-    /** Caps the key estimate for segments without a hint file, whose records may mostly be overwrites. */
-    private static final long MAX_ESTIMATED_KEYS = 1 << 22;
-
-    private final StoreDirectory directory;
     private final KeyHash hash;
-    private final KeydirFiller<K> filler;
+    private final KeydirFiller<?> filler;
     private final Runnable checkCancelled;
     private final Map<Integer, SegmentTally> tallies = new ConcurrentHashMap<>();
     private final Map<Thread, ThreadState> workers = new ConcurrentHashMap<>();
 
     /** {@code checkCancelled} runs for each record, and throws to abort the load. */
-    RecordLoader(StoreDirectory directory, KeyHash hash, KeydirFiller<K> filler, Runnable checkCancelled) {
+    RecordLoader(KeyHash hash, KeydirFiller<?> filler, Runnable checkCancelled) {
         this.checkCancelled = checkCancelled;
-        this.directory = directory;
         this.hash = hash;
         this.filler = filler;
     }
@@ -60,52 +49,14 @@ public final class RecordLoader<K extends KeyDirectory> {
         return tallies.computeIfAbsent((int) segmentId, id -> new SegmentTally());
     }
 
-    /**
-     * Estimates the keys in these segments, from their hints or else from a sample. Half of the records in the log are
-     * assumed to overwrite existing keys.
-     */
-    long estimate(List<ListedSegment> segments) {
-        long entries = 0;
-        long guessed = 0;
-        RecordEstimate estimate = new RecordEstimate();
-        for (ListedSegment segment : segments) {
-            if (!segment.isSealed()) {
-                guessed += records(segment, Long.MAX_VALUE, estimate) / 2;
-                continue;
-            }
-            try (HintReader hint = SegmentHint.open(directory, segment)) {
-                entries += hint.entries();
-            } catch (BadHintException e) {
-                guessed += records(segment, segment.length(), estimate);
-            }
-        }
-        return entries + Math.min(guessed, MAX_ESTIMATED_KEYS);
+    void addLiveBytes(long segmentId, long bytes) {
+        tally(segmentId).liveBytes.addAndGet(bytes);
     }
 
-    private long records(ListedSegment segment, long length, RecordEstimate estimate) {
-        try {
-            return estimate.of(directory, segment.storeId(), segment.id(), length)
-                    .records();
-        } catch (IOException | CorruptionException | FormatVersionException e) {
-            return 0; // reported when the segment is loaded
-        }
-    }
-
-    /** Finishes the load and returns the keydir. All loading threads must be done. */
-    public K finish() {
+    /** Applies all buffered records and counts, and frees the buffers. No thread may be offering records. */
+    void flush() {
         workers.values().forEach(ThreadState::finish);
         workers.clear();
-        return filler.finish(checkCancelled);
-    }
-
-    /** Flushes the calling thread's buffered records into the keydir. */
-    void flush() {
-        worker().feed.flush();
-    }
-
-    /** Flushes every thread's buffer. No thread may be offering records. */
-    void flushAll() {
-        workers.values().forEach(worker -> worker.feed.flush());
     }
 
     private ThreadState worker() {
@@ -114,25 +65,25 @@ public final class RecordLoader<K extends KeyDirectory> {
 
     /** Returns a visitor that loads the records of one segment. Use it only on the calling thread. */
     public RecordVisitor visitor(long segmentId) {
-        return new SegmentFeed(segmentId)::entry;
+        return new SegmentFeed(segmentId, RecordSelection.ALL, true)::entry;
     }
 
     /**
-     * Loads a sealed segment by scanning it.
+     * Loads records of a sealed segment by scanning it. {@code count} also tallies all its tombstones and expiries.
      *
      * @throws CorruptionException if the segment is corrupt
      */
-    void scan(ReadableFile file, ListedSegment segment) throws IOException {
-        SegmentVerifier.scan(worker().scanner, file, segment, visitor(segment.id()));
+    void scan(ReadableFile file, ListedSegment segment, RecordSelection selection, boolean count) throws IOException {
+        SegmentVerifier.scan(worker().scanner, file, segment, new SegmentFeed(segment.id(), selection, count)::entry);
     }
 
     /**
-     * Loads a sealed segment from its hint file.
+     * Like {@link #scan}, from the segment's hint file.
      *
      * @throws BadHintException if it is unusable, in which case nothing was loaded
      */
-    void load(HintReader hint, long segmentId) throws BadHintException {
-        SegmentFeed feed = new SegmentFeed(segmentId);
+    void load(HintReader hint, long segmentId, RecordSelection selection, boolean count) throws BadHintException {
+        SegmentFeed feed = new SegmentFeed(segmentId, selection, count);
         try {
             hint.read(feed.worker.window, feed);
         } catch (BadHintException e) {
@@ -174,9 +125,13 @@ public final class RecordLoader<K extends KeyDirectory> {
         private final int handle;
         private final SegmentTally tally;
         private final ThreadState worker = worker();
+        private final RecordSelection selection;
+        private final boolean count;
         private long offered;
 
-        SegmentFeed(long segmentId) {
+        SegmentFeed(long segmentId, RecordSelection selection, boolean count) {
+            this.selection = selection;
+            this.count = count;
             this.handle = (int) segmentId;
             this.tally = tally(segmentId);
         }
@@ -186,14 +141,26 @@ public final class RecordLoader<K extends KeyDirectory> {
             checkCancelled.run();
             offered++;
             boolean tombstone = entry.tombstone();
-            long unused = (tombstone ? worker.tombstoneBytes : worker.liveBytes).getAndAdd(handle, entry.length());
             long expiry = entry.expiry();
             boolean expires = expiry != RecordFormat.NO_EXPIRY;
-            if (expires) {
+            if (count && tombstone) {
+                worker.tombstoneBytes.getAndAdd(handle, entry.length());
+            }
+            if (count && expires) {
                 tally.expires(expiry);
             }
+            if (!selection.mayInclude(entry.sequence())) {
+                return;
+            }
+
             Fingerprint fingerprint = worker.fingerprint;
             hash.hash(entry.buffer(), entry.keyPosition(), entry.keyLength(), fingerprint);
+            if (!selection.includes(fingerprint.high, entry.sequence())) {
+                return;
+            }
+            if (!tombstone) {
+                worker.liveBytes.getAndAdd(handle, entry.length());
+            }
             worker.key.at(entry.buffer(), entry.keyPosition(), entry.keyLength());
             worker.feed.offer(
                     fingerprint.high,

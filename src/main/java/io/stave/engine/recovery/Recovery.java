@@ -8,6 +8,7 @@ import io.stave.engine.common.ProgressMeter;
 import io.stave.engine.disk.Reserve;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.image.KeydirImage;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
@@ -37,7 +38,7 @@ import java.util.List;
  * <p>The changes are ordered so that a crash between any two steps leads the next recovery to the same state:
  *
  * <ol>
- *   <li>Truncate the torn tail and sync the rest.
+ *   <li>Delete the unusable tables of the keydir image, truncate the torn tail and sync the rest.
  *   <li>Install a MANIFEST with new upper bounds for sequences and file ids that lists every surviving segment as
  *       sealed.
  *   <li>Delete the files that it does not list.
@@ -117,7 +118,11 @@ public final class Recovery {
         }
         KeyHash hash = new KeyHash(manifest.secret().first(), manifest.secret().second());
         KeydirLoad load = new KeydirLoad(
-                directory, segment -> directory.open(SegmentNames.segment(segment.id())), hash, settings, progress);
+                directory,
+                segment -> directory.open(SegmentNames.segment(segment.id())),
+                KeydirImage.map(directory),
+                hash,
+                settings);
         try {
             return recover(manifest, hash, load, created);
         } catch (IOException | RuntimeException | Error e) {
@@ -129,7 +134,7 @@ public final class Recovery {
     private Recovered recover(Manifest manifest, KeyHash hash, KeydirLoad load, boolean created) throws IOException {
         boolean clean = manifest.segments().stream().allMatch(ListedSegment::isSealed);
         RecoveryPlan plan = new RecoveryInspection(directory, manifest, progress).inspect(load);
-        Manifest next = act(plan, manifest);
+        Manifest next = act(plan, manifest, load.image());
         List<Segment> mapped = new ArrayList<>();
         try {
             map(next.storeId(), plan, mapped, !load.isDeferred());
@@ -141,8 +146,8 @@ public final class Recovery {
                 orphansDeleted.addAll(blobs.deleted());
             }
             progress.end();
-            RecoveryReport unused = load.report(report(plan, created, clean));
-            List<ListedSegment> withoutHint = new ArrayList<>(load.withoutHint());
+            load.opened(report(plan, created, clean));
+            List<ListedSegment> withoutHint = new ArrayList<>(load.takeWithoutHint());
             plan.segments().stream()
                     .filter(segment -> plan.unsealed().contains(segment.id()))
                     .forEach(withoutHint::add);
@@ -162,8 +167,9 @@ public final class Recovery {
         }
     }
 
-    private Manifest act(RecoveryPlan plan, Manifest manifest) throws IOException {
+    private Manifest act(RecoveryPlan plan, Manifest manifest, KeydirImage image) throws IOException {
         progress.begin(Phase.ACT, 0);
+        image.rejected().keySet().forEach(this::delete);
         for (ListedSegment segment : plan.segments()) {
             if (plan.unsealed().contains(segment.id())) {
                 cut(directory, SegmentNames.segment(segment.id()), segment.length());
@@ -239,8 +245,8 @@ public final class Recovery {
     }
 
     /**
-     * Truncates the preallocated zeros after the end of a sealed segment. Each truncation costs an fsync, so a large
-     * store defers this until its keydir is loaded.
+     * Truncates the preallocated zeros after the end of a sealed segment. Each truncation costs an fsync, so a store
+     * with a keydir image defers this until its keydir is loaded.
      */
     public static void trim(StoreDirectory directory, StoreId storeId, ListedSegment listed) throws IOException {
         String name = SegmentNames.segment(listed.id());

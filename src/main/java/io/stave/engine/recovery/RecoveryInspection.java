@@ -19,7 +19,7 @@ import java.util.Set;
  * segments listed in the MANIFEST, starts loading the keydir, and returns the repairs as a {@link RecoveryPlan}.
  *
  * <p>Unsealed segments are scanned in order, because a segment is kept only if its predecessor is complete
- * ({@link UnsealedLog}). Sealed segments are loaded concurrently with that scan ({@link KeydirLoad}).
+ * ({@link UnsealedLog}). Sealed segments are loaded after that scan ({@link KeydirLoad}).
  */
 final class RecoveryInspection {
 
@@ -52,8 +52,11 @@ final class RecoveryInspection {
         long bytesOfLog = log.bytes(active);
 
         progress.end();
-        load.loadNow(manifest.segments(), active.isEmpty() ? List.of() : List.of(() -> log.walk(active)), bytesOfLog);
+        progress.begin(Phase.LOAD, bytesOfLog + KeydirLoad.bytes(manifest));
+        log.walk(active);
         log.kept().forEach(this::checkSequenceCeiling);
+        load.loadNow(manifest, log.kept(), progress);
+        progress.end();
 
         List<ListedSegment> segments = new ArrayList<>(sealed);
         segments.addAll(log.kept());

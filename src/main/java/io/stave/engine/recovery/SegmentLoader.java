@@ -1,30 +1,42 @@
 package io.stave.engine.recovery;
 
 import io.stave.CorruptionException;
-import io.stave.RecoveryProgress.Phase;
+import io.stave.FormatVersionException;
+import io.stave.RecoveryProgress;
 import io.stave.RecoveryReport.RejectedHint;
 import io.stave.engine.common.Parallel;
 import io.stave.engine.common.ProgressMeter;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.hint.HintReader;
+import io.stave.engine.format.image.KeydirImage;
+import io.stave.engine.format.image.TableHeader;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.RecordEstimate;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.keydir.KeyHash;
+import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.SegmentHint;
+import io.stave.engine.segments.SegmentTally;
 import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 
 /**
  * Loads sealed segments into the keydir in parallel, from their hint files or, if those are missing or unusable, by
- * scanning. Read-only.
+ * scanning. A segment may be read in several passes, and counts once in the statistics. Read-only.
  */
 final class SegmentLoader {
 
@@ -34,10 +46,22 @@ final class SegmentLoader {
     private final StoreDirectory directory;
     private final SegmentVerifier.Opener files;
     private final KeyHash hash;
-    private final RecordLoader<?> loader;
-    private final ProgressMeter progress;
+    private final RecordLoader loader;
+    private final KeydirImage image;
     private final int threads;
+
+    /** Whether the keydir stores full keys, so that hint files must list keys with colliding fingerprints. */
     private final boolean byKeys;
+
+    // Used between passes.
+    private final Map<Long, Long> entries = new HashMap<>();
+    private final RecordEstimate estimate = new RecordEstimate();
+    private ProgressMeter progress = new ProgressMeter(RecoveryProgress.NONE);
+
+    /** The ids of the segments whose tombstones and expiries are tallied. */
+    private final Set<Long> counted = ConcurrentHashMap.newKeySet();
+
+    private final Set<Long> read = ConcurrentHashMap.newKeySet();
 
     private final List<RejectedHint> rejected = Collections.synchronizedList(new ArrayList<>());
     private final List<ListedSegment> withoutHint = Collections.synchronizedList(new ArrayList<>());
@@ -45,43 +69,62 @@ final class SegmentLoader {
     private final AtomicInteger scanned = new AtomicInteger();
     private final AtomicLong bytesScanned = new AtomicLong();
 
-    /**
-     * Reads hint files from {@code directory} and segments through {@code files}.
-     *
-     * @param byKeys whether the keydir stores full keys, so that hint files must list keys with colliding fingerprints
-     */
+    /** Reads hint files from {@code directory} and segments through {@code files}. */
     SegmentLoader(
             StoreDirectory directory,
             SegmentVerifier.Opener files,
+            KeydirImage image,
             KeyHash hash,
-            RecordLoader<?> loader,
-            ProgressMeter progress,
-            int threads,
-            boolean byKeys) {
-        this.byKeys = byKeys;
+            RecordLoader loader,
+            KeydirLoad.Settings settings) {
         this.directory = directory;
         this.files = files;
+        this.image = image;
         this.hash = hash;
         this.loader = loader;
-        this.progress = progress;
-        this.threads = threads;
+        this.threads = settings.threads();
+        this.byKeys = settings.factory().holdsKeys();
     }
 
-    /** A loading task that reports its own progress. */
-    @FunctionalInterface
-    interface Task {
-        void load() throws IOException;
+    void reportTo(ProgressMeter meter) {
+        progress = meter;
     }
 
-    /** Loads the segments in parallel with {@code others}, which are started first and read {@code bytes} in total. */
-    void load(List<ListedSegment> sealed, List<Task> others, long bytes) throws IOException {
-        List<Task> parts = new ArrayList<>(others);
-        sealed.forEach(segment -> parts.add(() -> load(segment)));
-        progress.begin(
-                Phase.LOAD,
-                bytes + sealed.stream().mapToLong(ListedSegment::length).sum());
-        Parallel.forEach(THREAD, parts, threads, Task::load);
-        progress.end();
+    /** Checks the header and length of each file. */
+    void check(List<ListedSegment> sealed) throws IOException {
+        Parallel.forEach(THREAD, sealed, threads, segment -> SegmentVerifier.check(files, segment));
+    }
+
+    /** Returns the number of entries in a segment's hint, or else estimates its records. */
+    long entries(ListedSegment segment) {
+        return entries.computeIfAbsent(segment.id(), id -> countEntries(segment));
+    }
+
+    private long countEntries(ListedSegment segment) {
+        try (HintReader hint = SegmentHint.open(directory, segment)) {
+            return hint.entries();
+        } catch (BadHintException noHint) {
+            try {
+                return estimate.of(directory, segment.storeId(), segment.id(), segment.length())
+                        .records();
+            } catch (IOException | CorruptionException | FormatVersionException e) {
+                return 0; // reported when the segment is loaded
+            }
+        }
+    }
+
+    /** Loads the selected records, which belong to this many stripes. */
+    void load(List<ListedSegment> sealed, Function<ListedSegment, RecordSelection> selector, int stripes)
+            throws IOException {
+        Parallel.forEach(THREAD, sealed, threads, segment -> {
+            load(segment, selector.apply(segment));
+            progress.advance(segment.length() * stripes / CompactKeydir.stripes());
+        });
+        loader.flush();
+    }
+
+    boolean hasRead(ListedSegment segment) {
+        return read.contains(segment.id());
     }
 
     /** The hint files that exist but were unusable. */
@@ -89,11 +132,13 @@ final class SegmentLoader {
         return List.copyOf(rejected);
     }
 
-    /** The segments whose hint file must be rebuilt, in id order. */
-    List<ListedSegment> withoutHint() {
-        return withoutHint.stream()
+    /** Removes and returns the segments whose hint file must be rebuilt, in id order. */
+    List<ListedSegment> takeWithoutHint() {
+        List<ListedSegment> taken = withoutHint.stream()
                 .sorted(Comparator.comparingLong(ListedSegment::id))
                 .toList();
+        withoutHint.clear();
+        return taken;
     }
 
     /** The number of segments loaded from hint files. */
@@ -110,33 +155,58 @@ final class SegmentLoader {
         return bytesScanned.get();
     }
 
-    /** Loads one segment on the calling thread. */
-    void load(ListedSegment segment) throws IOException {
-        SegmentVerifier.check(files, segment);
-        if (loadHint(segment)) {
-            fromHints.incrementAndGet();
-        } else {
-            withoutHint.add(segment);
-            scan(segment);
+    private void load(ListedSegment segment, RecordSelection selection) throws IOException {
+        boolean count = counted.add(segment.id());
+        if (selection.isEmpty() && (!count || countFromImage(segment))) {
+            return;
         }
-        progress.advance(segment.length());
+        boolean first = read.add(segment.id());
+        if (loadHint(segment, selection, count, first)) {
+            fromHints.addAndGet(first ? 1 : 0);
+            return;
+        }
+        try (ReadableFile file = files.open(segment)) {
+            loader.scan(file, segment, selection, count);
+        }
+        bytesScanned.addAndGet(segment.length());
+        if (first) {
+            withoutHint.add(segment);
+            scanned.incrementAndGet();
+        }
+    }
+
+    /** Returns false if no table was saved after the segment was sealed. */
+    private boolean countFromImage(ListedSegment segment) {
+        TableHeader.SegmentEntry saved = image.sealedSegment(segment.id());
+        if (saved == null) {
+            return false;
+        }
+        SegmentTally tally = loader.tally(segment.id());
+        tally.tombstoneBytes.addAndGet(saved.tombstoneBytes());
+        if (saved.minExpiry() != Segment.NO_EXPIRY) {
+            tally.expires(saved.minExpiry());
+        }
+        return true;
     }
 
     /** Returns false if the segment must be scanned instead. */
-    private boolean loadHint(ListedSegment segment) throws IOException {
+    private boolean loadHint(ListedSegment segment, RecordSelection selection, boolean count, boolean first)
+            throws IOException {
         boolean loaded = false;
         try (HintReader hint = SegmentHint.open(directory, segment)) {
             // For a corrupt segment, even an incomplete hint is the best source.
             if (!byKeys || !mayLackKeys(hint, segment) || !verifies(segment)) {
-                loader.load(hint, segment.id());
+                loader.load(hint, segment.id(), selection, count);
                 loaded = true;
-                hint.verifyIndexAndFilter(hash);
+                if (first) {
+                    hint.verifyIndexAndFilter(hash);
+                }
             }
         } catch (BadHintException e) {
             String name = HintFile.name(segment.id());
             if (loaded) {
                 withoutHint.add(segment);
-            } else if (hintExists(name)) {
+            } else if (first && hintExists(name)) {
                 rejected.add(new RejectedHint(name, String.valueOf(e.getMessage())));
             }
         }
@@ -147,7 +217,7 @@ final class SegmentLoader {
      * Whether the hint file may omit keys with colliding fingerprints. Sequences are unique, so the segment's sequence
      * range bounds its key count.
      */
-    static boolean mayLackKeys(HintReader hint, ListedSegment segment) {
+    private static boolean mayLackKeys(HintReader hint, ListedSegment segment) {
         return !hint.listsAllKeys(segment.maxSequence() - segment.minSequence() + 1);
     }
 
@@ -166,14 +236,6 @@ final class SegmentLoader {
             return directory.exists(hint);
         } catch (IOException e) {
             return true;
-        }
-    }
-
-    private void scan(ListedSegment segment) throws IOException {
-        try (ReadableFile file = files.open(segment)) {
-            loader.scan(file, segment);
-            scanned.incrementAndGet();
-            bytesScanned.addAndGet(segment.length());
         }
     }
 }

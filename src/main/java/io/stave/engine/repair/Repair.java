@@ -2,6 +2,7 @@ package io.stave.engine.repair;
 
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.image.KeydirImage;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
@@ -141,6 +142,9 @@ public final class Repair {
     }
 
     private void run() throws IOException {
+        if (KeydirImage.delete(directory)) { // it knows the records that are about to be lost
+            directory.forceNames();
+        }
         Manifest reserved = reserve();
         List<ListedSegment> segments = new ArrayList<>(reserved.segments());
         for (Damage damage : plan.damages()) {

@@ -51,6 +51,7 @@ public final class ManifestEditor {
     private long nextSegmentId;
     private boolean closing;
     private boolean mergedFileChecked;
+    private boolean edited;
 
     private volatile long sequenceCeiling;
     private volatile History history;
@@ -109,6 +110,13 @@ public final class ManifestEditor {
         history = history.extendedTo(manifest.lastSealedSequence()).opened(id, lastSequence);
         manifest = manifest.withHistory(history);
         epochPending = history.lastEpochIsUsed();
+    }
+
+    /** Installs a MANIFEST with this open's epoch, unless there is one. */
+    public synchronized void persistHistory() {
+        if (!edited) {
+            edit(Manifest::next);
+        }
     }
 
     /** The history of epochs: which open of the store wrote which sequences. */
@@ -259,6 +267,7 @@ public final class ManifestEditor {
             throw errorHandler.stop(e);
         }
         manifest = next;
+        edited = true;
         sequenceCeiling = next.sequenceCeiling();
         history = next.history();
         epochPending = false;

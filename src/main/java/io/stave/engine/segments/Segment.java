@@ -65,7 +65,7 @@ public final class Segment implements SegmentSource {
 
     private final AtomicLong expiredBytes = new AtomicLong();
     private final AtomicLong earliestExpiry = new AtomicLong(NO_EXPIRY);
-    private volatile boolean hasExpiries;
+    private final AtomicLong minExpiry = new AtomicLong(NO_EXPIRY);
     private volatile long sweepNotBefore = Long.MIN_VALUE;
 
     private Segment(StoreDirectory directory, StoreId storeId, long id, Mapping mapping) {
@@ -292,7 +292,11 @@ public final class Segment implements SegmentSource {
     /** Accounts for an expired record that was removed from the keydir. */
     public void expired(int recordLength) {
         removeLive(recordLength);
-        expiredBytes.addAndGet(recordLength);
+        addExpired(recordLength);
+    }
+
+    public void addExpired(long bytes) {
+        expiredBytes.addAndGet(bytes);
     }
 
     /**
@@ -300,15 +304,21 @@ public final class Segment implements SegmentSource {
      * no sweep misses it. Returns whether it is the first expiry since the segment was created or swept.
      */
     public boolean registerExpiry(long expiry) {
-        if (!hasExpiries) {
-            hasExpiries = true;
+        long finite = Math.min(expiry, NO_EXPIRY - 1);
+        if (finite < minExpiry.get()) {
+            minExpiry.accumulateAndGet(finite, Math::min);
         }
         return expiry < earliestExpiry.get() && earliestExpiry.getAndAccumulate(expiry, Math::min) == NO_EXPIRY;
     }
 
     /** Whether any record in this segment has an expiry. */
     public boolean hasExpiries() {
-        return hasExpiries;
+        return minExpiry.get() != NO_EXPIRY;
+    }
+
+    /** The earliest expiry of any record, swept or not, or {@link #NO_EXPIRY}. */
+    public long minExpiry() {
+        return minExpiry.get();
     }
 
     /** A lower bound on the expiries of live records, in epoch milliseconds, or {@link #NO_EXPIRY}. */

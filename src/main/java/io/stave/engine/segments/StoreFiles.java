@@ -69,6 +69,7 @@ public final class StoreFiles {
                 || name.equals(OLD_KEYDIR)
                 || name.equals(CHECKPOINT)
                 || name.matches("[0-9a-f]{16}\\.(seg|hint|blob)\\.tmp")
+                || name.matches("keydir-[0-9a-f]{2}\\.table\\.tmp")
                 || name.matches("memory-.*\\.tmp");
     }
 }

@@ -9,6 +9,7 @@ import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.snapshot.Snapshots;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +28,7 @@ public final class KeydirUpdater {
     private final LiveBlobs blobs;
     private final Snapshots snapshots;
     private final IntConsumer superseded;
+    private final LongAdder moves = new LongAdder();
 
     // Leader only.
     private final Location previous = new Location();
@@ -135,12 +137,18 @@ public final class KeydirUpdater {
         return expired;
     }
 
+    /** The number of keys that merges have repointed. */
+    public long moves() {
+        return moves.sum();
+    }
+
     /** Repoints a key to a merge's copy of its record, if the key is still at location {@code at}. Thread-safe. */
     public void move(long high, int low, Key key, Location at, Segment copy, int offset, int length) {
         boolean blob = refersToBlob(at) && blobs.addCopy(at, copy.handle(), offset);
         boolean moved = keydir.replace(high, low, key, at.segment, at.offset, copy.handle(), offset, length);
         if (moved) {
             copy.addLive(length);
+            moves.increment();
         }
         if (blob && moved) {
             blobs.remove(at.segment, at.offset);

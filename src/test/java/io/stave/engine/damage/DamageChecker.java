@@ -86,7 +86,7 @@ final class DamageChecker {
     void readFromHints() {
         SimulatedDirectory disk = store.disk();
         try (ReadOnlyStave open =
-                ReadOnlyEngine.open(guarded(disk), StoreImageBuilder.OPTIONS, EngineSettings.INLINE.withEagerKeys(0))) {
+                ReadOnlyEngine.open(guarded(disk), StoreImageBuilder.OPTIONS, EngineSettings.INLINE)) {
             ObservedState observed = ObservedState.of(open, image.keys());
             // If a segment and its hint are both damaged, a lookup cannot prove that a key is absent either.
             observed.damaged()

@@ -188,11 +188,10 @@ final class RecoveryChecker {
     private void recoverInBackground(Stave recovered, Map<Integer, ModelValue> contents) {
         SimulatedDirectory directory = copy(left);
         directory.capacity(AMPLE_CAPACITY);
-        try (Stave store =
-                Engine.open(directory, ScriptedStore.OPTIONS.clock(clock), EngineSettings.INLINE.withEagerKeys(0))) {
+        try (Stave store = Engine.open(directory, ScriptedStore.OPTIONS.clock(clock), EngineSettings.INLINE)) {
             do {
                 assertEquals(contents, StoreModel.contents(store), "while the keydir is loading");
-            } while (StoreInternals.loadNextHint(store));
+            } while (StoreInternals.loadNextTables(store));
             assertEquals(segmentStats(recovered), segmentStats(store), "after a load in the background");
         }
         assertEquals(List.of(), directory.leaks());

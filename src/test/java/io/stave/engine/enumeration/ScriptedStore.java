@@ -123,7 +123,7 @@ final class ScriptedStore {
     }
 
     void open() {
-        open(true, EngineSettings.DEFAULT.eagerKeys());
+        open(true, EngineSettings.DEFAULT.imageKeys());
     }
 
     /**
@@ -132,7 +132,7 @@ final class ScriptedStore {
      * unpredictable time.
      */
     void openWithSealerHeld() {
-        open(false, EngineSettings.DEFAULT.eagerKeys());
+        open(false, EngineSettings.DEFAULT.imageKeys());
     }
 
     /** Opens the store like a large one: it serves from its hints until {@link #loadHint} has loaded them. */
@@ -142,7 +142,7 @@ final class ScriptedStore {
 
     /** Loads the newest hint that is still pending. */
     void loadHint() {
-        runStep("load a hint", () -> assertTrue(StoreInternals.loadNextHint(store())));
+        runStep("load a hint", () -> assertTrue(StoreInternals.loadNextTables(store())));
     }
 
     /** Loads the remaining hints, and completes the recovery. */
@@ -155,8 +155,7 @@ final class ScriptedStore {
         process.holdHints(!inline);
         begin("open", List.of());
         StoreDirectory seen = InterceptingDirectory.before(process, (what, file) -> watch.observe());
-        Stave opened = Engine.open(
-                seen, options.clock(clock), EngineSettings.of(inline).withEagerKeys(eagerKeys));
+        Stave opened = Engine.open(seen, options.clock(clock), EngineSettings.of(inline));
         StoreInternals.periodicSync(opened).neverIdle();
         store = opened;
         if (killed) {

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.engine.common.KeyBytes;
 import org.junit.jupiter.api.Test;
 
 class CompactFillerTest {
@@ -157,12 +156,7 @@ class CompactFillerTest {
         feed.flush();
         memory.refuseAfter(100);
         assertThrows(HeapMemory.Refused.class, filler::finish);
-        // A store that loads in the background keeps reading from the tables after the failure.
-        for (int i = 0; i < 300_000; i++) {
-            NewestRecord newest = new NewestRecord();
-            filler.lookUp(Fingerprints.mix(i), i, new KeyBytes(new byte[1], 0, 1), newest);
-            assertEquals(i % 3 != 0, newest.locate(location));
-        }
+
         filler.close();
         assertEquals(0, memory.bytes());
     }

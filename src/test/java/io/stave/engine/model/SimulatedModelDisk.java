@@ -115,7 +115,7 @@ public final class SimulatedModelDisk implements ModelDisk {
     public void compareRecoveries() throws IOException {
         List<String> hints =
                 directory.list().stream().filter(name -> name.endsWith(".hint")).toList();
-        try (Stave deferred = Engine.open(without(List.of()), options, EngineSettings.INLINE.withEagerKeys(0));
+        try (Stave deferred = Engine.open(without(List.of()), options, EngineSettings.INLINE);
                 Stave hinted = Engine.open(without(List.of()), options, true);
                 Stave scanned = Engine.open(without(hints), options, true)) {
             Map<Integer, ModelValue> expected = StoreModel.contents(scanned);
@@ -123,7 +123,7 @@ public final class SimulatedModelDisk implements ModelDisk {
             assertEquals(liveBytes(scanned), liveBytes(hinted));
             do {
                 assertEquals(expected, StoreModel.contents(deferred));
-            } while (StoreInternals.loadNextHint(deferred));
+            } while (StoreInternals.loadNextTables(deferred));
             assertEquals(liveBytes(scanned), liveBytes(deferred));
             assertEquals(0, scanned.recoveryReport().segmentsFromHints());
         }

@@ -104,7 +104,7 @@ public final class FingerprintCollisions {
         assertTrue(sealed.segmentsFromHints() > 2, sealed::describe);
         assertEquals(0, sealed.segmentsScanned());
         again();
-        try (Stave store = Engine.open(directory, OPTIONS, EngineSettings.INLINE.withEagerKeys(0))) {
+        try (Stave store = Engine.open(directory, OPTIONS, EngineSettings.INLINE)) {
             verify(store); // served from the hints
             store.merge();
             verify(store);
@@ -121,7 +121,7 @@ public final class FingerprintCollisions {
 
         makeHintsByFingerprints();
         again();
-        try (Stave store = Engine.open(directory, OPTIONS, EngineSettings.INLINE.withEagerKeys(0))) {
+        try (Stave store = Engine.open(directory, OPTIONS, EngineSettings.INLINE)) {
             verify(store);
         }
     }

@@ -28,11 +28,11 @@ import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.image.KeydirImage;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.SimulatedDirectory;
-import io.stave.engine.keydir.ChosenKeydir;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.SimulatedProcess;
@@ -51,23 +51,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A store that serves from its hints while its keydir loads must behave like one that has loaded it. */
+/** A store that serves from its keydir image while its keydir loads must behave like one that has loaded it. */
 @ExtendWith(QuietLog.class)
 class KeydirLoadTest {
 
     private static final int KEYS = 24;
     private static final int BLOB_THRESHOLD = 3000;
-    private static final Options OPTIONS = ChosenKeydir.in(Options.defaults()
+    private static final Options OPTIONS = Options.defaults()
             .segmentLength(4096)
             .blobThreshold(BLOB_THRESHOLD)
             .durability(Durability.OS)
-            .mergePolicy(MergePolicy.manual()));
+            .mergePolicy(MergePolicy.manual());
 
     private final Map<Integer, ModelValue> expected = new TreeMap<>();
     private SimulatedDirectory disk = new SimulatedDirectory();
@@ -90,7 +91,7 @@ class KeydirLoadTest {
                         write(store, random.nextInt(6));
                         assertContents(store);
                         assertEquals(expected, range(store));
-                    } while (StoreInternals.loadNextHint(store) && random.nextInt(20) > 0);
+                    } while (StoreInternals.loadNextTables(store) && random.nextInt(20) > 0);
                     if (life == 1) {
                         StoreInternals.keydirLoad(store).await();
                     }
@@ -98,6 +99,7 @@ class KeydirLoadTest {
                 }
                 if (life > 0) {
                     assertExactStatistics(store);
+                    StoreInternals.saveTables(store, table -> random.nextInt(4) == 0);
                     store.merge();
                     assertContents(store);
                 }
@@ -117,18 +119,8 @@ class KeydirLoadTest {
         }
     }
 
-    /** The open scans the oldest segment, whose records are then in the keydir before newer ones. */
     @Test
-    void newerRecordInUnloadedHintHidesOlderKeydirEntry() throws IOException {
-        createStore();
-        assertTrue(disk.delete(HintFile.name(1)));
-        try (Stave store = openDeferred()) {
-            assertContents(store);
-        }
-    }
-
-    @Test
-    void mergePlanCountsGarbageInHintsNotYetLoaded() throws IOException {
+    void mergePlanCountsGarbageInTablesNotYetLoaded() throws IOException {
         createStore();
         try (Stave store = openDeferred()) {
             assertTrue(store.planMerge().reclaimableBytes() > 0);
@@ -139,8 +131,8 @@ class KeydirLoadTest {
     void readerRefreshesWhileItsKeydirLoads() throws IOException {
         createStore();
         try (Stave writer = Engine.open(new SimulatedProcess(disk), OPTIONS, true);
-                ReadOnlyStave reader = ReadOnlyEngine.open(
-                        new SimulatedProcess(disk), OPTIONS, EngineSettings.INLINE.withEagerKeys(0))) {
+                ReadOnlyStave reader =
+                        ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, EngineSettings.INLINE)) {
             assertContents(reader);
             for (int round = 0; round < 6; round++) {
                 write(writer, 8);
@@ -159,7 +151,7 @@ class KeydirLoadTest {
     void concurrentWritesAreNeverOverwrittenByTheLoader() throws IOException {
         createStore();
         for (int life = 0; life < 20; life++) {
-            try (Stave store = Engine.open(disk, OPTIONS, EngineSettings.DEFAULT.withEagerKeys(0))) {
+            try (Stave store = Engine.open(disk, OPTIONS, EngineSettings.DEFAULT)) {
                 for (int step = 0; step < 10; step++) {
                     write(store, 1);
                     assertContents(store);
@@ -175,13 +167,14 @@ class KeydirLoadTest {
     void mergeAndStatsWaitForTheKeydirLoad() throws Exception {
         createStore();
         GateDirectory directory = new GateDirectory(disk);
+        damageBlocks();
         Gate loader = directory.hold(FileOp.READ, name -> name.equals(HintFile.name(1)) && isLoaderThread());
-        try (Stave store = Engine.open(directory, OPTIONS, EngineSettings.DEFAULT.withEagerKeys(0))) {
+        try (Stave store = Engine.open(directory, OPTIONS, EngineSettings.DEFAULT)) {
             loader.awaitArrivals(1);
             Background<MergeReport> merge = Background.run(store::merge).awaitWaiting();
             Background<Stats> stats = Background.run(store::stats).awaitWaiting();
             try {
-                write(store, 10);
+                expected.put(0, new ModelValue(store.put(key(0), new byte[1]), new byte[1]));
                 assertFalse(merge.done() || stats.done());
             } finally {
                 directory.open(loader);
@@ -190,6 +183,25 @@ class KeydirLoadTest {
             assertEquals(expected.size(), stats.join().keys());
             assertContents(store);
         }
+    }
+
+    /** Damages every table that has keys, in a way that the open does not notice. */
+    private void damageBlocks() throws IOException {
+        int empty = emptyTableLength();
+        for (String name : KeydirImage.files(disk)) {
+            byte[] content = disk.content(name);
+            if (content.length > empty) {
+                disk.damage(name, flipped(content, content.length - 1));
+            }
+        }
+    }
+
+    private int emptyTableLength() throws IOException {
+        int min = Integer.MAX_VALUE;
+        for (String name : KeydirImage.files(disk)) {
+            min = Math.min(min, disk.content(name).length);
+        }
+        return min;
     }
 
     private static boolean isLoaderThread() {
@@ -202,7 +214,7 @@ class KeydirLoadTest {
         createStore();
         GateDirectory directory = new GateDirectory(disk);
         List<String> written = new ArrayList<>();
-        Stave store = Engine.open(directory, OPTIONS, EngineSettings.INLINE.withEagerKeys(0));
+        Stave store = Engine.open(directory, OPTIONS, EngineSettings.INLINE);
         assertContents(store);
         directory.rule((act, name, position, length) -> {
             if (act == FileOp.WRITE) {
@@ -221,7 +233,7 @@ class KeydirLoadTest {
         for (int offset = 0; offset < intact.length; offset++) {
             SimulatedDirectory copy = disk.afterCrash(CrashState.everything());
             copy.damage(name, flipped(intact, offset));
-            try (Stave store = Engine.open(copy, OPTIONS, EngineSettings.INLINE.withEagerKeys(0))) {
+            try (Stave store = Engine.open(copy, OPTIONS, EngineSettings.INLINE)) {
                 assertContents(store);
                 assertEquals(expected.size(), store.stats().keys());
                 assertArrayEquals(intact, copy.content(name), "offset " + offset);
@@ -232,7 +244,7 @@ class KeydirLoadTest {
 
     /** The tombstone is in neither a readable hint nor a readable segment, so the older put must not be served. */
     @Test
-    void corruptHintAndSegmentStopTheStoreAndResurrectNoKey() throws IOException {
+    void corruptImageHintAndSegmentStopTheStoreAndResurrectNoKey() throws IOException {
         try (Stave store = Engine.open(disk, OPTIONS, true)) {
             store.put(key(0), new byte[10]);
         }
@@ -241,7 +253,20 @@ class KeydirLoadTest {
             store.delete(key(0));
         }
         restart();
-        long segment = newestSegment();
+        int table;
+        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+            table = StoreInternals.tableOf(store, key(0));
+            store.put(
+                    key(IntStream.iterate(1, i -> i + 1)
+                            .filter(i -> StoreInternals.tableOf(store, key(i)) == table)
+                            .findFirst()
+                            .orElseThrow()),
+                    new byte[1]);
+            StoreInternals.saveImage(store);
+        }
+        restart();
+        damageBlocks();
+        long segment = newestSegment() - 1;
         for (String name : List.of(HintFile.name(segment), SegmentNames.segment(segment))) {
             disk.damage(name, flipped(disk.content(name), FileHeader.LENGTH + 10));
         }
@@ -282,6 +307,8 @@ class KeydirLoadTest {
     private void createStore() throws IOException {
         try (Stave store = Engine.open(disk, OPTIONS, true)) {
             write(store, 60);
+            StoreInternals.saveImage(store);
+            write(store, 10);
             store.merge(List.of(store.stats().segments().get(1).id())); // segment ids no longer follow the sequences
             write(store, 30);
         }
@@ -294,7 +321,7 @@ class KeydirLoadTest {
     }
 
     private Stave openDeferred() {
-        Stave store = Engine.open(disk, OPTIONS, EngineSettings.INLINE.withEagerKeys(0));
+        Stave store = Engine.open(disk, OPTIONS, EngineSettings.INLINE);
         assertTrue(StoreInternals.keydirLoad(store).isDeferred());
         return store;
     }

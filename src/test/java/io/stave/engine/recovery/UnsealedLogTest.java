@@ -31,8 +31,7 @@ class UnsealedLogTest {
 
     private final SimulatedDirectory directory = new SimulatedDirectory();
     private final CompactFiller filler = new CompactFiller(new KeydirMemory(directory, free -> {}));
-    private final RecordLoader<CompactKeydir> loader =
-            new RecordLoader<>(directory, new KeyHash(1, 2), filler, () -> {});
+    private final RecordLoader loader = new RecordLoader(new KeyHash(1, 2), filler, () -> {});
     private final UnsealedLog log =
             new UnsealedLog(directory, LogFile.STORE, loader::visitor, new ProgressMeter(RecoveryProgress.NONE));
 
@@ -44,7 +43,8 @@ class UnsealedLogTest {
     }
 
     private long keys() {
-        CompactKeydir keydir = loader.finish();
+        loader.flush();
+        CompactKeydir keydir = filler.finish();
         return keydir.count();
     }
 

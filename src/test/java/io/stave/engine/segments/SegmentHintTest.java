@@ -84,8 +84,8 @@ class SegmentHintTest {
     @Test
     void scanOfAReadOnlyStoreContinuesAcrossAFullRefresh() throws IOException {
         try (Stave writer = open();
-                ReadOnlyStave reader = ReadOnlyEngine.open(
-                        new SimulatedProcess(disk), OPTIONS, EngineSettings.INLINE.withEagerKeys(0))) {
+                ReadOnlyStave reader =
+                        ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, EngineSettings.INLINE)) {
             Range.Cursor<byte[]> keys = reader.range(null, null).keys();
             assertArrayEquals(key(0), keys.next());
             writer.delete(key(1));
@@ -101,7 +101,7 @@ class SegmentHintTest {
     void filterOfAnotherSecretHidesNoKeyAndIsRebuilt() throws IOException {
         byte[] intact = disk.content(HintFile.name(1));
         useForeignHint();
-        try (Stave store = Engine.open(disk, OPTIONS, EngineSettings.INLINE.withEagerKeys(0))) {
+        try (Stave store = Engine.open(disk, OPTIONS, EngineSettings.INLINE)) {
             assertTrue(store.contains(key(0)));
             assertEquals(KEYS, store.stats().keys());
             assertArrayEquals(intact, disk.content(HintFile.name(1)));

@@ -12,7 +12,7 @@ public final class TestThreads {
     private volatile int limit = Integer.MAX_VALUE;
 
     public final EngineSettings settings =
-            new EngineSettings(new Scheduler(this::create), EngineSettings.DEFAULT.eagerKeys());
+            new EngineSettings(new Scheduler(this::create), EngineSettings.DEFAULT.imageKeys());
 
     /** Fails here and not in {@code Thread.start}, which executors bypass from Java 21 on. */
     private synchronized Thread create(Runnable body) {

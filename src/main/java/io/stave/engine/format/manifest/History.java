@@ -1,5 +1,6 @@
 package io.stave.engine.format.manifest;
 
+import io.stave.engine.io.StoreId;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -20,7 +21,7 @@ public record History(List<Epoch> epochs) {
     public static final int MAX_EPOCHS = 250;
 
     /** The id for sequences that were written before a history was recorded. */
-    private static final long UNRECORDED = 0;
+    public static final long UNRECORDED = 0;
 
     /** One open of the store, covering the sequences after the previous epoch up to {@code last}. */
     public record Epoch(long id, long last) {}
@@ -39,6 +40,40 @@ public record History(List<Epoch> epochs) {
             index--;
         }
         return epochs.get(index).id;
+    }
+
+    /** The number of epochs that began after a sequence. */
+    public int epochsAfter(long sequence) {
+        int count = 0;
+        while (count < epochs.size() - 1 && lastOf(epochs.size() - 2 - count) >= sequence) {
+            count++;
+        }
+        return count;
+    }
+
+    /**
+     * Returns the history of a checkpoint: this one up to {@code version}, and then a <i>fork</i> epoch for the
+     * sequences up to {@code ceiling}, which the checkpoint skips and its source may go on using.
+     */
+    public History fork(long version, StoreId checkpoint, long ceiling) {
+        List<Epoch> next = new ArrayList<>(epochs.subList(0, Math.max(0, epochs.size() - epochsAfter(version) - 1)));
+        next.add(new Epoch(idAt(version), version));
+        next.add(new Epoch(checkpoint.high(), ceiling));
+        return new History(next);
+    }
+
+    /** Whether this is the history of a checkpoint that has not been written to. */
+    public boolean endsWithForkOf(StoreId store) {
+        return !epochs.isEmpty() && idAt(Long.MAX_VALUE) == store.high();
+    }
+
+    /** The sequence ceiling that a former checkpoint started with. */
+    public long inheritedCeiling(StoreId store) {
+        return epochs.stream()
+                .filter(epoch -> epoch.id == store.high())
+                .findFirst()
+                .orElse(epochs.get(0))
+                .last;
     }
 
     /** The highest sequence that the last epoch is known to cover. */

@@ -3,7 +3,6 @@ package io.stave.engine.keydir.chronicle;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.KeydirFiller;
 import io.stave.engine.keydir.Location;
-import io.stave.engine.keydir.NewestRecord;
 import io.stave.engine.keydir.RecordFeed;
 import io.stave.engine.keydir.RecordOrder;
 
@@ -68,12 +67,11 @@ final class ChronicleFiller implements KeydirFiller<ChronicleKeydir> {
     }
 
     @Override
-    public synchronized ChronicleKeydir finish(Runnable checkCancelled) {
+    public synchronized ChronicleKeydir finish() {
         if (finished) {
             throw new IllegalStateException("the filler has finished");
         }
         for (ChronicleShard shard : shards) {
-            checkCancelled.run();
             shard.finish();
         }
         finished = true;
@@ -83,11 +81,6 @@ final class ChronicleFiller implements KeydirFiller<ChronicleKeydir> {
     @Override
     public ChronicleKeydir keydir() {
         return keydir;
-    }
-
-    @Override
-    public void lookUp(long high, int low, Key key, NewestRecord newest) {
-        shards[ChronicleKeydir.indexOf(high)].lookUp(key, newest);
     }
 
     @Override

@@ -2,7 +2,6 @@ package io.stave.engine.keydir.chronicle;
 
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.Location;
-import io.stave.engine.keydir.NewestRecord;
 import io.stave.engine.keydir.RecordOrder;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -47,17 +46,6 @@ final class ChronicleShard {
         return true;
     }
 
-    /** As {@link io.stave.engine.keydir.KeydirFiller#lookUp}. */
-    void lookUp(Key key, NewestRecord newest) {
-        OffHeapMap current = offHeap;
-        Probe probe = Probe.of(key);
-        if (current == null) {
-            ensureOpen();
-        } else if (current.get(probe)) {
-            newest.offer(probe.value.order, probe.value.segment, probe.value.packed);
-        }
-    }
-
     int count() {
         return count;
     }
@@ -75,9 +63,6 @@ final class ChronicleShard {
     // ---- writers, holding the monitor
 
     synchronized boolean put(Key key, int segment, long packed, Location previous) {
-        if (filling) {
-            return offer(key, RecordOrder.LIVE_PUT, segment, packed, true, previous);
-        }
         Probe probe = Probe.of(key);
         boolean there = lookUp(probe);
         int oldSegment = probe.value.segment;
@@ -90,10 +75,6 @@ final class ChronicleShard {
     }
 
     synchronized boolean remove(Key key, Location previous) {
-        if (filling) {
-            // An older put may still be offered.
-            return offer(key, RecordOrder.LIVE_TOMBSTONE, 0, 0, true, previous);
-        }
         Probe probe = Probe.of(key);
         if (!lookUp(probe)) {
             return false;
@@ -128,11 +109,7 @@ final class ChronicleShard {
         if (current != null && current.capacity.entries() < expected) {
             OffHeapMap unused = rebuild(current, current.capacity.atLeast(expected), true);
         }
-        return offer(key, order, segment, packed, false, superseded);
-    }
 
-    /** A {@code live} offer is a write, which always wins. */
-    private boolean offer(Key key, long order, int segment, long packed, boolean live, Location superseded) {
         Probe probe = Probe.of(key);
         MapValue present = probe.value;
         if (!lookUp(probe)) {
@@ -140,8 +117,7 @@ final class ChronicleShard {
             tombstones += RecordOrder.tombstones(order);
             return false;
         }
-        int newer =
-                live ? 1 : RecordOrder.compare(order, segment, packed, present.order, present.segment, present.packed);
+        int newer = RecordOrder.compare(order, segment, packed, present.order, present.segment, present.packed);
         if (newer <= 0) {
             superseded.set(segment, packed);
             return newer < 0 && !RecordOrder.isTombstone(order);

@@ -1,0 +1,230 @@
+package io.stave.engine.image;
+
+import io.stave.StaveException;
+import io.stave.StoreClosedException;
+import io.stave.StoreFailedException;
+import io.stave.engine.common.RecoverableErrors.Work;
+import io.stave.engine.common.StoreLog;
+import io.stave.engine.common.Worker;
+import io.stave.engine.format.image.KeydirImage;
+import io.stave.engine.format.manifest.History;
+import io.stave.engine.keydir.CompactKeydir;
+import io.stave.engine.log.WriteContext;
+import io.stave.engine.recovery.KeydirLoad;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maintains the keydir image of a writable store on the {@code stave-image} worker, at the pace of a
+ * {@link SavePolicy}.
+ *
+ * <p>The image is a cache. It is deleted when the store is small or needs the disk space, and a failure to save it
+ * costs only time at the next open, unless an fsync failed (I8).
+ *
+ * <p>Thread-safe. An inline store saves only on request.
+ */
+public final class ImageSaver {
+
+    /** Tables are saved in batches of about this size, which bounds the time that a close or checkpoint waits. */
+    private static final long BATCH_BYTES = 64 << 20;
+
+    private static final int MAX_BATCH_TABLES = 16;
+
+    /** A store that is written slowly but never idle spends 1/N of the time on tables that are behind. */
+    private static final int SPARE_TIME_DIVISOR = 200;
+
+    private static final long CLOSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private final WriteContext store;
+    private final KeydirLoad load;
+    private final TableWriter writer;
+    private final LongSupplier changes;
+    private final Worker worker;
+
+    /** Guards the fields below. Fair, so that a checkpoint gets in between two batches. */
+    private final ReentrantLock saving = new ReentrantLock(true);
+
+    private @Nullable SavePolicy policy;
+    private long nextSpareTime = System.nanoTime();
+    private long nextAttempt = nextSpareTime;
+
+    /** Whether the directory may hold tables. An eviction clears it without the lock. */
+    private final AtomicBoolean onDisk;
+
+    private final AtomicInteger pauses = new AtomicInteger();
+    private volatile long changesAtTick = -1;
+    private volatile boolean idle;
+
+    /** Whether the worker has nothing to do until the keydir changes. */
+    private volatile boolean upToDate;
+
+    /** {@code changes} counts the records that were written or moved since the open. */
+    public ImageSaver(WriteContext store, KeydirLoad load, TableWriter writer, LongSupplier changes) {
+        this.store = store;
+        this.load = load;
+        this.writer = writer;
+        this.changes = changes;
+        this.onDisk = new AtomicBoolean(load.image().exists());
+        this.worker = store.worker("stave-image", () -> saveDue(false) ? 0 : Worker.UNTIL_WOKEN);
+    }
+
+    /** Wakes the worker if it may have work. Called once per second. */
+    public void tick() {
+        long now = changes.getAsLong();
+        idle = now == changesAtTick;
+        changesAtTick = now;
+        if (!(idle && upToDate) && load.isComplete() && (onDisk.get() || isWanted())) {
+            worker.wake();
+        }
+    }
+
+    /** An existing image is kept down to half the threshold. */
+    private boolean isWanted() {
+        return load.keydir() instanceof CompactKeydir keydir
+                && keydir.count() >= store.settings().imageKeys() / (onDisk.get() ? 2 : 1);
+    }
+
+    /** Saves one batch, and returns whether more may be due. {@code catchUp} includes all tables that are behind. */
+    private boolean saveDue(boolean catchUp) {
+        saving.lock();
+        try {
+            upToDate = false;
+            return pauses.get() == 0
+                    && !store.errorHandler().failed()
+                    && System.nanoTime() - nextAttempt >= 0
+                    && saveBatch(catchUp);
+        } catch (StoreClosedException | StoreFailedException e) {
+            return false; // a stopped store reports its failure to the next writer
+        } catch (IOException | StaveException | UncheckedIOException | OutOfMemoryError e) {
+            nextAttempt = System.nanoTime() + RETRY_NANOS;
+            store.errorHandler().recoverable().failed(Work.IMAGE, e);
+            return false;
+        } finally {
+            saving.unlock();
+        }
+    }
+
+    private boolean saveBatch(boolean catchUp) throws IOException {
+        if (!isWanted()) {
+            boolean unused = evict();
+            return false;
+        }
+        long bytes = load.keydir().bytes();
+        long keys = load.keydir().count();
+        long started = System.nanoTime();
+        boolean spareTime = catchUp || (idle && changes.getAsLong() == changesAtTick) || started - nextSpareTime >= 0;
+        int max = (int) Math.min(MAX_BATCH_TABLES, 1 + BATCH_BYTES * CompactKeydir.stripes() / (bytes + 1));
+        List<Integer> tables = policy().due(changes.getAsLong(), keys, spareTime, max);
+        if (tables.isEmpty()) {
+            upToDate = spareTime;
+            return false;
+        }
+        // A new image must fit twice, so that it is not evicted as soon as it is complete.
+        if (!store.space().roomForCache(2 * (onDisk.get() ? bytes / CompactKeydir.stripes() * tables.size() : bytes))) {
+            nextAttempt = started + RETRY_NANOS;
+            return false;
+        }
+        save(tables);
+        nextSpareTime = started + (System.nanoTime() - started) * SPARE_TIME_DIVISOR;
+        return true;
+    }
+
+    private SavePolicy policy() {
+        if (policy == null) {
+            policy = new SavePolicy(store.settings().imageKeys() / 2);
+            History history = store.manifestEditor().history();
+            for (int table = 0; table < CompactKeydir.stripes(); table++) {
+                // A table is valid only while the MANIFEST lists its epoch.
+                if (load.image().isUsable(table)
+                        && history.epochsAfter(load.image().lastSequence(table)) < History.MAX_EPOCHS / 2) {
+                    policy.found(table, load.lag(table));
+                }
+            }
+        }
+        if (!onDisk.get()) {
+            policy.forgetAll();
+        }
+        return policy;
+    }
+
+    /** Saves these tables of a compact keydir now, whether or not they are due. */
+    public void save(List<Integer> tables) throws IOException {
+        load.await();
+        saving.lock();
+        try {
+            SavePolicy current = policy();
+            long before = changes.getAsLong();
+            onDisk.set(true);
+            writer.save((CompactKeydir) load.keydir(), tables);
+            long keys = load.keydir().count();
+            tables.forEach(table -> current.saved(table, before, keys));
+            store.errorHandler().recoverable().succeeded(Work.IMAGE);
+            if (!onDisk.get()) { // evicted meanwhile
+                boolean unused = KeydirImage.delete(store.directory());
+            }
+        } finally {
+            saving.unlock();
+        }
+    }
+
+    /** Waits for the keydir, and saves every table that is behind. There must be no concurrent writes. */
+    public void catchUp() {
+        load.await();
+        while (saveDue(true)) {}
+    }
+
+    /**
+     * Deletes the image, and returns whether there was one. Takes no lock, because the write leader calls it and a save
+     * waits for the leader.
+     */
+    public boolean evict() {
+        if (store.errorHandler().failed() || !onDisk.getAndSet(false)) {
+            return false;
+        }
+        upToDate = false;
+        try {
+            return KeydirImage.delete(store.directory());
+        } catch (IOException e) {
+            new StoreLog(store.directory().path()).debug("could not delete the keydir image", e);
+            return false;
+        }
+    }
+
+    /** Runs {@code task} while no table is saved, so that none gets ahead of a checkpoint. Tasks may overlap. */
+    public <T> T whilePaused(Supplier<T> task) {
+        saving.lock();
+        try {
+            pauses.incrementAndGet();
+        } finally {
+            saving.unlock();
+        }
+        try {
+            return task.get();
+        } finally {
+            pauses.decrementAndGet();
+        }
+    }
+
+    /** Stops the worker. */
+    public void close() {
+        worker.close();
+    }
+
+    /** Spends a moment of a clean close on the tables that are behind. */
+    public void saveBeforeClose() {
+        long started = System.nanoTime();
+        boolean more = !store.settings().inline() && load.isComplete();
+        while (more && System.nanoTime() - started < CLOSE_NANOS) {
+            more = saveDue(true);
+        }
+    }
+}

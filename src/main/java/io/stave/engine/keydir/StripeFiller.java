@@ -1,0 +1,213 @@
+package io.stave.engine.keydir;
+
+import java.io.IOException;
+import java.util.Objects;
+import org.agrona.collections.LongLongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of one {@link Stripe} until it is loaded: its table then also holds tombstones and sequences, and may be
+ * backed by a {@link SavedTable}. Each stripe finishes on its own, which bounds the memory of a load.
+ *
+ * <p>Thread-safe. Changes are made under the stripe's monitor.
+ */
+public final class StripeFiller {
+
+    /** The memory of each {@linkplain #expect expected} key: a slot and a sequence, at a load factor of 4/5. */
+    public static final int BYTES_PER_KEY = (TableSizing.SLOT + Long.BYTES) * 5 / 4;
+
+    private final Stripe stripe;
+    private final TableMemory memory;
+
+    // Set before the stripe is shared.
+    private @Nullable SavedTable saved;
+    private Runnable awaitFinished = () -> {};
+
+    // Guarded by the stripe.
+    private int tombstones;
+    private int expectedSlots;
+
+    @SuppressWarnings("UnusedVariable")
+    private long prefetched; // keeps the prefetch loads from being optimized away
+
+    StripeFiller(Stripe stripe, TableMemory memory) {
+        this.stripe = stripe;
+        this.memory = memory;
+    }
+
+    /**
+     * Makes lookups fall back to a saved table.
+     *
+     * @param onDamage called by a lookup that cannot read it; returns once the stripe has finished, or throws
+     */
+    public void backWith(SavedTable table, Runnable onDamage) {
+        saved = table;
+        awaitFinished = onDamage;
+    }
+
+    /** Makes the next batch grow the table, so that the loading threads share that work. */
+    public void expect(long keys) {
+        synchronized (stripe) {
+            expectedSlots = slotsFor(keys);
+        }
+    }
+
+    private static int slotsFor(long keys) {
+        return TableSizing.slotsFor(Math.min(keys + keys / 4 + 1, TableSizing.MAX_SLOTS));
+    }
+
+    /** The number of keys in memory. Until the stripe has finished, that includes deleted ones. */
+    public int keys() {
+        return stripe.count();
+    }
+
+    int savedKeys() {
+        return saved == null ? 0 : saved.shape().keys();
+    }
+
+    public boolean isFinished() {
+        return !stripe.isFilling();
+    }
+
+    /** Completes a lookup, given the key's entry in the stripe. */
+    boolean find(long high, int low, long order, int segment, long packed, Location out) {
+        SavedTable table = saved;
+        if (table == null) {
+            throw new IllegalStateException("the keydir is still loading");
+        }
+        try {
+            return table.find(high, low, order, segment, packed, out);
+        } catch (IOException e) {
+            awaitFinished.run();
+            return stripe.find(high, low, out);
+        }
+    }
+
+    /** Offers a batch from a {@link CompactFeed}. */
+    void offerAll(long[] batch, int count, Location superseded, RecordFeed.SupersededListener losses) {
+        synchronized (stripe) {
+            if (isFinished()) {
+                throw new IllegalStateException("the filler has finished");
+            }
+            stripe.growTo(expectedSlots);
+            for (int i = 0; i < count; i++) {
+                prefetched += stripe.prefetch(batch[i * CompactFeed.WORDS]);
+            }
+            for (int i = 0; i < count; i++) {
+                int at = i * CompactFeed.WORDS;
+                int low = (int) (batch[at + 1] >>> Integer.SIZE);
+                if (offer(batch[at], low, batch[at + 2], (int) batch[at + 1], batch[at + 3], false, superseded)) {
+                    losses.onSuperseded(superseded);
+                }
+            }
+        }
+    }
+
+    /**
+     * Adds a record unless the key has a newer one. {@code order} is a {@link RecordOrder}.
+     *
+     * @param live whether this is a new write, which always wins
+     * @param superseded receives the location of the superseded put, if any
+     * @return whether a put was superseded; tombstones and saved slots are not reported
+     */
+    boolean offer(long high, int low, long order, int segment, long packed, boolean live, Location superseded) {
+        SlotTable current = stripe.openTable();
+        int at = current.search(high, low);
+        if (at < 0) {
+            stripe.insert(~at, high, low, segment, packed, order);
+            tombstones += RecordOrder.tombstones(order);
+            return false;
+        }
+
+        long presentOrder = current.sequence(at);
+        int presentSegment = current.segment(at);
+        long presentPacked = current.packed(at);
+        int newer = live ? 1 : RecordOrder.compare(order, segment, packed, presentOrder, presentSegment, presentPacked);
+        if (newer > 0) {
+            stripe.overwrite(current, at, segment, packed, order);
+            tombstones += RecordOrder.tombstones(order) - RecordOrder.tombstones(presentOrder);
+            superseded.set(presentSegment, presentPacked);
+            return !RecordOrder.isTombstone(presentOrder);
+        }
+        superseded.set(segment, packed);
+        return newer < 0 && !RecordOrder.isTombstone(order);
+    }
+
+    /** Finishes with the offered records alone, dropping tombstones and sequences. Idempotent. */
+    public void finish() {
+        synchronized (stripe) {
+            SlotTable loaded = stripe.openTable();
+            if (isFinished()) {
+                return;
+            }
+            int live = stripe.count() - tombstones;
+            if (tombstones == 0 && !isOversized(live, loaded)) {
+                stripe.filled(loaded.withoutSequences(), live);
+                loaded.retireSequences(memory);
+            } else {
+                stripe.filled(compactCopy(loaded, live), live);
+                loaded.retire(memory);
+            }
+        }
+    }
+
+    /**
+     * Finishes by combining the saved table with the offered records.
+     *
+     * @param liveBytes receives, by segment handle, the bytes to add to those of the puts that were not superseded
+     * @throws IOException if the saved table is damaged, in which case nothing has changed
+     */
+    public void restore(LongLongConsumer liveBytes) throws IOException {
+        SavedTable table = Objects.requireNonNull(saved);
+        for (int attempt = 0; ; attempt++) {
+            long maxKeys = (long) table.shape().keys() + stripe.count();
+            int slots = table.shape().slots();
+            if (maxKeys > TableSizing.limit(slots)) {
+                slots = slotsFor(maxKeys);
+            }
+            int homes = Math.max(0, slots - TableSizing.tail(slots));
+            if (attempt > 0) { // the overflow area was too short
+                slots = TableSizing.slotsFor(slots + ((long) TableSizing.tail(slots) << attempt));
+            }
+            // Outside the monitor, because faulting in the pages is the slowest step.
+            if (tryRestore(table, SlotTable.allocate(slots, homes, false, memory), liveBytes)) {
+                return;
+            }
+        }
+    }
+
+    private boolean tryRestore(SavedTable table, SlotTable target, LongLongConsumer liveBytes) throws IOException {
+        SlotTable obsolete = target;
+        try {
+            synchronized (stripe) {
+                SlotTable replayed = stripe.openTable();
+                SavedTable.Restoration restoration = table.new Restoration(replayed, target);
+                if (!restoration.run()) {
+                    return false;
+                }
+                int keys = restoration.keys();
+                if (isOversized(keys, target)) {
+                    stripe.filled(compactCopy(target, keys), keys);
+                    replayed.retire(memory);
+                } else {
+                    stripe.filled(target, keys);
+                    obsolete = replayed;
+                }
+                restoration.reportLiveBytes(liveBytes);
+                return true;
+            }
+        } finally {
+            obsolete.retire(memory);
+        }
+    }
+
+    private SlotTable compactCopy(SlotTable loaded, int live) {
+        int slots = isOversized(live, loaded) ? TableSizing.withHeadroom(live) : loaded.slots;
+        return live == 0 ? SlotTable.EMPTY : loaded.copy(slots, TableSizing.tail(slots), false, false, memory);
+    }
+
+    /** Whether a table is larger than incremental growth would have made it. */
+    private static boolean isOversized(int keys, SlotTable table) {
+        return keys == 0 || (keys < table.slots - table.slots / 3 && TableSizing.withHeadroom(keys) < table.slots);
+    }
+}
