@@ -1,5 +1,7 @@
 package io.stave.server.cluster.group;
 
+import io.stave.StoreClosedException;
+
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.CorruptionException;
 import io.stave.Snapshot;
@@ -64,7 +66,7 @@ public final class ReplicaDigestCheck {
 
     private static final int SLEEP_FACTOR = 3;
 
-    /** Throttling stops when the snapshot's undo log reaches this size, because the snapshot ends at 64 MiB. */
+    /** Throttling stops when the snapshot's undo log reaches this size, to limit its further growth. */
     private static final long MAX_UNDO_BYTES = 32L << 20;
 
     /**
@@ -140,7 +142,7 @@ public final class ReplicaDigestCheck {
             last = new Result(index, "");
         } catch (StaveException e) {
             last = new Result(index, "");
-            LOG.log(Level.INFO, "cannot compare this node's data with that of its peers: " + e.getMessage());
+            LOG.log(e instanceof StoreClosedException ? Level.INFO : Level.WARNING, "cannot compare this node's data with that of its peers: " + e.getMessage());
         }
         work = throttle.work;
     }
@@ -165,6 +167,8 @@ public final class ReplicaDigestCheck {
             }
             long took = System.nanoTime() - start;
             work += took;
+// Otherwise the next check would become due, and cancel a long first one.
+ReplicaDigestCheck.this.work = Math.max(ReplicaDigestCheck.this.work, work);
             if (data.undoBytes() < MAX_UNDO_BYTES) {
                 try {
                     TimeUnit.NANOSECONDS.sleep(SLEEP_FACTOR * took);
