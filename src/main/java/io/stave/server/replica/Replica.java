@@ -120,8 +120,10 @@ public final class Replica extends AbstractReplica {
     private Stave open() {
         state = ReplicaState.NONE;
         // A digest must finish at any write rate. Its undo log has at most one entry per key, like the keydir.
-Stave opened =
-                directory.apply(Options.defaults().snapshotBytes(Long.MAX_VALUE).durability(Durability.OS).clock(clock));
+        Stave opened = directory.apply(Options.defaults()
+                .snapshotBytes(Long.MAX_VALUE)
+                .durability(Durability.OS)
+                .clock(clock));
         try {
             awaitKeydir(opened);
             ReplicaState found = ReplicaState.of(opened);

@@ -7,6 +7,7 @@ import io.stave.Snapshot;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StoreHealth;
+import io.stave.engine.io.SelectiveCheckpoints;
 import io.stave.server.replica.codec.ValueCodec;
 import io.stave.server.service.ChildShard;
 import io.stave.server.service.Command;
@@ -31,6 +32,7 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +49,8 @@ abstract class ReplicaReads {
 
     /** The slots outside which the store is known to hold no keys, or null if unknown. */
     private volatile @Nullable Slots cleaned;
+
+    private volatile String cleanupMark = "";
 
     ReplicaReads(TransactionLog log, Executor workers) {
         this.log = log;
@@ -253,11 +257,31 @@ abstract class ReplicaReads {
             return;
         }
         read(() -> {
-            KeyScans.deleteOutside(store(), own, pause);
+            Stave store = store();
+            KeyScans.deleteOutside(store, own, pause);
             longValues.deleteOutside(own);
+            store.sync(); // The log cannot replay these deletes.
+            cleanupMark = mark(store, own);
             return null;
         });
         cleaned = own;
+    }
+
+    /** {@return a description of the last completed {@link #deleteForeign}, or an empty string} */
+    public String cleanupMark() {
+        return cleanupMark;
+    }
+
+    /** Accepts a {@link #cleanupMark} from before a restart, unless a snapshot or a split has outdated it. */
+    public void restoreCleanup(String mark) {
+        Slots own = slots();
+        if (mark.equals(mark(store(), own))) {
+            cleaned = own;
+        }
+    }
+
+    private static String mark(Stave store, Slots slots) {
+        return store.changes(new byte[0]).storeId() + " " + slots;
     }
 
     /**
@@ -270,6 +294,14 @@ abstract class ReplicaReads {
     /** Takes a checkpoint like {@link Stave#checkpoint}, in a dedicated directory. */
     public CheckpointReport checkpoint(Path into) {
         return read(() -> RollingCheckpoint.take(store(), into));
+    }
+
+    /** Takes a checkpoint like {@link SelectiveCheckpoints#checkpoint}. */
+    public void checkpoint(Path into, Predicate<Path> verify) {
+        read(() -> {
+            ((SelectiveCheckpoints) store()).checkpoint(into, verify);
+            return null;
+        });
     }
 
     /** {@return a snapshot of the data, which the caller must close} */

@@ -2,8 +2,11 @@ package io.stave.server.replica;
 
 import io.stave.Batch;
 import io.stave.BatchResult;
+import io.stave.Change;
+import io.stave.Changes;
 import io.stave.Durability;
 import io.stave.Entry;
+import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Range;
 import io.stave.Stave;
@@ -23,8 +26,10 @@ import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Objects;
 
 /**
  * The metadata of a {@link Replica}, as kept in its store, and the operations that seed a replica from existing data.
@@ -165,7 +170,11 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
     public static void inherit(Path directory, ChildShard child) {
         InstantSource then = InstantSource.fixed(Instant.ofEpochMilli(child.time()));
         try (Stave store = Stave.open(
-                directory, Options.defaults().durability(Durability.OS).clock(then))) {
+                directory,
+                Options.defaults()
+                        .durability(Durability.OS)
+                        .mergePolicy(MergePolicy.manual())
+                        .clock(then))) {
             inherit(store, child);
         }
     }
@@ -174,13 +183,11 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
     public static void inherit(Stave store, ChildShard child) {
         Batch changes = new Batch();
         // Drop what the parent wrote after the split: all copies must start identical, whenever they were made.
-        try (Range.Cursor<Entry> records =
-                store.prefix(new byte[] {NamespacedKey.IDEMPOTENCY}).entries()) {
-            while (records.hasNext()) {
-                Entry record = records.next();
-                if (ValueCodec.decode(ByteBuffer.wrap(record.value()), record.version())
-                                .version()
-                        > child.version()) {
+        try (Changes.Cursor records =
+                store.changes(new byte[] {NamespacedKey.IDEMPOTENCY}).putsOnly().after(splitSequence(store, child))) {
+            for (Change record = records.next(Duration.ZERO); record != null; record = records.next(Duration.ZERO)) {
+                ByteBuffer value = ByteBuffer.wrap(Objects.requireNonNull(record.value()));
+                if (ValueCodec.decode(value, record.version()).version() > child.version()) {
                     changes.delete(record.key());
                 }
             }
@@ -201,6 +208,14 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
         changes.put(APPLIED.stored(), NONE.at(child.index(), child.time()).applied());
         BatchResult unused = store.apply(changes);
         store.sync();
+    }
+
+    /** The store sequence after which the parent's later writes are found; 0 if its record of the split is gone. */
+    private static long splitSequence(Stave store, ChildShard child) {
+        Long found = store.read(
+                ChildShard.key(child.group()).stored(),
+                (value, sequence) -> ValueCodec.decode(value, sequence).version() == child.version() ? sequence : 0);
+        return found == null ? 0 : found;
     }
 
     private static void put(NamespacedKey key, long number, ChildShard child, Batch changes) {

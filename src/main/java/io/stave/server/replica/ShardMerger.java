@@ -89,8 +89,7 @@ public final class ShardMerger {
         return Options.defaults()
                 .durability(Durability.OS)
                 .mergePolicy(MergePolicy.manual())
-.snapshotBytes(Long.MAX_VALUE) // a conversion may rewrite every key
-
+                .snapshotBytes(Long.MAX_VALUE) // a conversion may rewrite every key
                 .clock(InstantSource.fixed(Instant.EPOCH));
     }
 

@@ -1,14 +1,19 @@
 package io.stave.server.cluster;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.NodeManager;
+import io.stave.server.cluster.group.RaftMember;
 import io.stave.server.cluster.node.NodeDirectory;
+import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.service.Command.Add;
 import io.stave.server.service.Command.Put;
+import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.Value;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -16,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -24,7 +30,11 @@ class SnapshotsTest extends TestNodes {
 
     /** Triggers a snapshot and returns whether it was taken. The node may reset the margin at any time. */
     static boolean snapshot(ClusterService node) {
-        Node raftNode = NodeManager.getInstance().get("data", node.member().self());
+        return snapshot("data", node.member());
+    }
+
+    private static boolean snapshot(String group, RaftMember member) {
+        Node raftNode = NodeManager.getInstance().get(group, member.self());
         raftNode.getOptions().setSnapshotLogIndexMargin(0);
         CompletableFuture<Boolean> response = new CompletableFuture<>();
         raftNode.snapshot(status -> response.complete(status.isOk()));
@@ -93,5 +103,75 @@ class SnapshotsTest extends TestNodes {
         run(0, new Add(counter, 1));
         until(() -> snapshot(nodes.get(2)));
         nodes.get(2).checkpoint().join();
+    }
+
+    /** The corrupt value shows which step reads the data. */
+    @Test
+    void childShardServesBeforeItsFilesAreVerified() throws Exception {
+        useFreshCluster();
+        byte[] value = "read only after the split".getBytes(StandardCharsets.US_ASCII);
+        run(0, new Put(key("k"), value));
+        nodes.get(0).member().files().linkTo(directory.resolve("backup"));
+        run(0, new Add(key("counter"), 1));
+        assertTrue(damage(value), "the value is in a segment");
+
+        splitInto(2);
+
+        assertEquals(2, runOnce(0, new Add(key("counter"), 1)));
+        until(() -> nodes.get(0).shards().here().stream()
+                .allMatch(shard -> shard.supervisor().damage().contains("damaged")));
+    }
+
+    @Test
+    @Tag("long")
+    void completedCleanupIsNotRepeatedAfterARestart() throws Exception {
+        useFreshCluster();
+        run(0, new Add(key("a"), 1));
+        run(0, new Add(key("b"), 1));
+        splitInto(2);
+        LocalShard shard = nodes.get(0).shards().local(2);
+        shard.deleteForeign(() -> {});
+        shard.member().files().saveCleanup();
+
+        restart(0);
+        awaitReady(nodes);
+
+        AtomicBoolean searched = new AtomicBoolean();
+        nodes.get(0).shards().local(2).deleteForeign(() -> searched.set(true));
+        assertFalse(searched.get());
+        nodes.get(0).shards().local(3).deleteForeign(() -> searched.set(true));
+        assertTrue(searched.get());
+    }
+
+    @Test
+    @Tag("long")
+    void peersServeAShardWhileItsLocalReplicaReceivesASnapshot() throws Exception {
+        useFreshCluster();
+        grow(3);
+        splitInto(2);
+        NamespacedKey counter = key("b");
+        assertEquals(2, nodes.get(0).shard(counter));
+        nodes.get(2).close();
+        for (int i = 0; i < 2; i++) {
+            runOnce(0, new Add(counter, 1));
+            for (ClusterService node : nodes.subList(0, 2)) {
+                var unused = node.get(counter, Consistency.QUORUM).join();
+                until(() -> snapshot("shard-2", node.shards().local(2).member()));
+            }
+        }
+        ClusterService late = open(2);
+        nodes.set(2, late);
+        until(() -> late.shards().local(2) != null);
+        LocalShard local = late.shards().local(2);
+
+        // Holding the commit lock keeps the replica from catching up.
+        Value read = local.replica().write(() -> {
+            until(() -> local.context().snapshotBytes().get() > 0);
+            runOnce(0, new Add(counter, 1));
+            return late.get(counter, Consistency.QUORUM).join();
+        });
+
+        assertEquals("3", new String(read.bytes(), StandardCharsets.US_ASCII));
+        until(() -> late.shards().shard(2) == local);
     }
 }

@@ -2,10 +2,13 @@ package io.stave.server.replica;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Options;
+import io.stave.Stave;
 import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.ChildShard;
@@ -20,6 +23,7 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Idempotency;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
 import io.stave.server.service.Value;
@@ -27,7 +31,11 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -209,5 +217,80 @@ class SplitTest {
                 assertNull(copy.get(KEY), "a merge should drop the key once the split has ended");
             }
         }
+    }
+
+    private static void applyOnce(Replica replica, int id) {
+        Idempotency once = new Idempotency(Namespace.DEFAULT, new byte[] {(byte) id}, new byte[32]);
+        byte[] entry = TransactionCodec.encode(new ServiceTransaction(List.of(), List.of(), false, once));
+        TransactionCodec.stamp(entry, NOW);
+        assertTrue(replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry))
+                .get()
+                .applied());
+        replica.commit();
+    }
+
+    @Test
+    void childInheritsOnlyEarlierIdempotencyRecordsEvenAfterAMerge() {
+        try (Replica parent = open("parent")) {
+            applyOnce(parent, 1);
+            apply(parent, SPLIT);
+            applyOnce(parent, 2);
+            var unused = parent.store().merge();
+            applyOnce(parent, 3);
+
+            try (Replica child = child(parent, "child")) {
+                for (byte id = 1; id <= 3; id++) {
+                    NamespacedKey record = NamespacedKey.internal(
+                            NamespacedKey.IDEMPOTENCY, Namespace.DEFAULT.prefix(), new byte[] {id});
+                    assertEquals(id == 1, child.store().contains(record.stored()), "record " + id);
+                }
+            }
+        }
+    }
+
+    private static boolean searchesForeignKeys(Replica replica, String mark) {
+        AtomicBoolean searched = new AtomicBoolean();
+        replica.restoreCleanup(mark);
+        replica.deleteForeign(() -> searched.set(true));
+        return searched.get();
+    }
+
+    private static void giveUpSlot(Replica replica, int slot) {
+        assertTrue(apply(replica, new SplitShard(2, new Slots(slot, slot + 1), List.of("a")))
+                .done());
+        apply(replica, new Command.Delete(ChildShard.key(2)));
+    }
+
+    @Test
+    void cleanupMarkHoldsOnlyForTheSameStoreAndSlots() {
+        String mark;
+        try (Replica parent = open("parent")) {
+            apply(parent, PUT);
+            giveUpSlot(parent, 0);
+            var unused = parent.checkpoint(directory.resolve("snapshot"));
+            assertTrue(searchesForeignKeys(parent, ""));
+            mark = parent.cleanupMark();
+        }
+        try (Replica parent = open("parent");
+                Replica installed = open("snapshot")) {
+            assertFalse(searchesForeignKeys(parent, mark));
+            assertTrue(searchesForeignKeys(installed, mark));
+            giveUpSlot(parent, 1);
+            assertTrue(searchesForeignKeys(parent, mark));
+        }
+    }
+
+    /** Overflowing the default limit takes millions of writes, so this checks the limit itself. */
+    @Test
+    void digestSnapshotHasRoomForTheCleanupOfABillionKeys() {
+        AtomicLong limit = new AtomicLong();
+        Function<Options, Stave> store = options -> {
+            limit.set(options.snapshotBytes());
+            return Stave.open(directory, options);
+        };
+
+        new Replica(store, unused -> new CompletableFuture<>(), Runnable::run, Map.of()).close();
+
+        assertTrue(limit.get() >= 35 * 1_000_000_000L, limit + " bytes");
     }
 }

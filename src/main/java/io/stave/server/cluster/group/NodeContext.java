@@ -5,6 +5,7 @@ import io.stave.Options;
 import io.stave.server.cluster.control.QuorumRecovery;
 import io.stave.server.cluster.machine.NodeHost;
 import io.stave.server.cluster.node.HandOffStore;
+import io.stave.server.cluster.wire.PeerNetwork;
 import io.stave.server.cluster.wire.TransferThrottle;
 import io.stave.server.replica.KeyEventSource;
 import io.stave.server.replica.ScanExecutor;
@@ -13,6 +14,9 @@ import io.stave.server.service.Namespace;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param workers runs tasks that may block on disk I/O
  * @param scans runs tasks that may read all keys
+ * @param maintenance runs long tasks that no request waits for, such as Raft snapshots
  * @param throttle throttles snapshot transfers to new replicas
  * @param handOffs decides what log entries must record for hand-offs
  * @param quotas the maximum bytes of keys and values, for each namespace that has a limit
@@ -34,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 public record NodeContext(
         Executor workers,
         Executor scans,
+        Executor maintenance,
         NodeHost machine,
         ClusterClock clock,
         RaftLogStore log,
@@ -46,6 +52,8 @@ public record NodeContext(
         FeatureVersions featureVersions,
         ProcedureRunner procedures,
         KeyEventSource keys) {
+
+    private static final int MAINTENANCE_THREADS = 4;
 
     /** The directory of the hand-off store. */
     public static Path handOffs(Path root) {
@@ -67,6 +75,7 @@ public record NodeContext(
         return new NodeContext(
                 workers,
                 new ScanExecutor(workers),
+                maintenancePool(),
                 machine,
                 new ClusterClock(machine::millis, System::nanoTime),
                 new RaftLogStore(root, machine),
@@ -79,6 +88,19 @@ public record NodeContext(
                 new FeatureVersions(),
                 new ProcedureRunner(),
                 new KeyEventSource());
+    }
+
+    /** Its threads exit when idle, so it needs no shutdown. */
+    private static Executor maintenancePool() {
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(
+                MAINTENANCE_THREADS,
+                MAINTENANCE_THREADS,
+                1,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                PeerNetwork.threads("stave-maintenance"));
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
     }
 
     /** Adds this node's compression setting to a replica's options. It applies once every node can read the result. */

@@ -13,26 +13,26 @@ import com.alipay.sofa.jraft.option.LogStorageOptions;
 import com.alipay.sofa.jraft.storage.LogStorage;
 import io.stave.Batch;
 import io.stave.CorruptionException;
-import io.stave.Durability;
-import io.stave.Range;
 import io.stave.ReadOnlyStave;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
-import io.stave.WriteOptions;
 import io.stave.server.cluster.machine.StallTimer;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,8 +55,6 @@ public final class RaftLog implements LogStorage {
     /** The maximum size of a batch, unless a single entry is larger. */
     private static final long BATCH_BYTES = 32L << 20;
 
-    private static final int DELETE_BATCH_KEYS = 10_000;
-
     /**
      * The term that a leader reports for an unreadable entry whose term is unknown. No entry has this term, so
      * followers reject the append unless they have compacted that entry, and the leader steps back by one. JRaft would
@@ -64,10 +62,9 @@ public final class RaftLog implements LogStorage {
      */
     private static final long UNKNOWN_TERM = -1;
 
-    private static final WriteOptions NO_SYNC = WriteOptions.defaults().durability(Durability.OS);
-
     private final Stave store;
     private final int group;
+    private final RaftLogPurger purger;
     private final @Nullable Path directory;
     private final StallTimer appending = new StallTimer();
     private @Nullable LogEntryEncoder encoder;
@@ -100,7 +97,7 @@ public final class RaftLog implements LogStorage {
      * @param store must sync its writes by default; it is not closed with the log
      */
     public RaftLog(Stave store, int group) {
-        this(store, group, null);
+        this(store, group, null, Runnable::run);
     }
 
     /**
@@ -108,8 +105,10 @@ public final class RaftLog implements LogStorage {
      * failed. If JRaft cannot read an entry's term, it leaks a lock and the node hangs.
      *
      * @param directory the store's directory
+     * @param background deletes truncated entries
      */
-    RaftLog(Stave store, int group, @Nullable Path directory) {
+    RaftLog(Stave store, int group, @Nullable Path directory, Executor background) {
+        this.purger = new RaftLogPurger(store, background);
         this.store = store;
         this.group = group;
         this.directory = directory;
@@ -150,8 +149,9 @@ public final class RaftLog implements LogStorage {
             for (long index : changes) {
                 loadConfiguration(options.getConfigurationManager(), index);
             }
-            delete(store.range(key(0), key(first)));
-            delete(store.range(key(last + 1), key('b')));
+            purger.keepFrom(key(first));
+            purger.deleteLater(store.range(key(0), key(first)));
+            purger.delete(store.range(key(last + 1), key('b')));
             return true;
         } catch (StaveException | LogEntryCorruptedException e) {
             LOG.log(Level.ERROR, "cannot open the Raft log: " + e.getMessage());
@@ -175,11 +175,13 @@ public final class RaftLog implements LogStorage {
 
     /** Deletes everything stored for this group, so that its number can be reused. */
     public void deleteAll() {
-        delete(store.prefix(ByteBuffer.allocate(Integer.BYTES).putInt(group).array()));
+        purger.delete(
+                store.prefix(ByteBuffer.allocate(Integer.BYTES).putInt(group).array()));
     }
 
     @Override
     public synchronized void shutdown() {
+        purger.close();
         isShutDown = true; // The shared store is closed by its owner.
         if (closedStore != null) {
             closedStore.close();
@@ -352,8 +354,9 @@ public final class RaftLog implements LogStorage {
                 addChanges(batch);
             }
             commit(batch, newFirst, newLast);
-            delete(oldFirst, Math.min(newFirst, end));
-            delete(Math.max(newLast + 1, oldFirst), end);
+            purger.keepFrom(key(newFirst));
+            purger.deleteLater(keys(oldFirst, Math.min(newFirst, end)));
+            purger.delete(keys(Math.max(newLast + 1, oldFirst), end)); // The next append reuses these keys.
             return true;
         } catch (StoreClosedException e) {
             return false; // The next start cleans up.
@@ -363,23 +366,8 @@ public final class RaftLog implements LogStorage {
         }
     }
 
-    private void delete(long from, long to) {
-        for (long next = from; next < to; ) {
-            Batch batch = new Batch();
-            for (long end = Math.min(to, next + DELETE_BATCH_KEYS); next < end; next++) {
-                batch.delete(key(next));
-            }
-            var unused = store.apply(batch, NO_SYNC);
-        }
-    }
-
-    /** Deletes garbage left by a crash. */
-    private void delete(Range garbage) {
-        try (Range.Cursor<byte[]> keys = garbage.keys()) {
-            while (keys.hasNext()) {
-                long unused = store.delete(keys.next(), NO_SYNC);
-            }
-        }
+    private Iterator<byte[]> keys(long from, long to) {
+        return LongStream.range(from, to).mapToObj(this::key).iterator();
     }
 
     /** Refuses to truncate applied entries. A leader that tries to was elected by nodes that have lost them. */

@@ -12,6 +12,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** The store that holds the Raft logs of all groups on this node, so that one fsync serves several groups. */
@@ -59,8 +60,8 @@ public final class RaftLogStore implements AutoCloseable {
     }
 
     /** The log of a group that is about to start. */
-    RaftLog of(int group) {
-        return new RaftLog(open(), group, directory);
+    RaftLog of(int group, Executor background) {
+        return new RaftLog(open(), group, directory, background);
     }
 
     private Stave openStore() {

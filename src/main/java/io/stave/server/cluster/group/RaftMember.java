@@ -2,6 +2,7 @@ package io.stave.server.cluster.group;
 
 import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.RaftServiceFactory;
+import com.alipay.sofa.jraft.StateMachine;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.core.NodeImpl;
@@ -106,6 +107,17 @@ public final class RaftMember implements AutoCloseable {
      * @param last the index of the last entry contained in the data
      */
     public static void bootstrap(GroupContext context, Configuration members, long last) throws InterruptedException {
+        bootstrap(context, members, last, ReplicaStateMachine.forBootstrap(context.root()));
+    }
+
+    /** Bootstraps a child shard, whose files are linked from its parent's, without reading them. */
+    public static void bootstrapChild(GroupContext context, Configuration members, long last, GroupContext parent)
+            throws InterruptedException {
+        bootstrap(context, members, last, ReplicaStateMachine.forBootstrap(context.root(), parent.root()));
+    }
+
+    private static void bootstrap(GroupContext context, Configuration members, long last, StateMachine firstSnapshot)
+            throws InterruptedException {
         Path root = context.root();
         RaftLog entries = new RaftLog(context.node().log().open(), context.number());
         entries.deleteAll();
@@ -113,7 +125,7 @@ public final class RaftMember implements AutoCloseable {
         options.setGroupId(context.name());
         options.setGroupConf(members);
         options.setLastLogIndex(last);
-        options.setFsm(ReplicaStateMachine.forBootstrap(root));
+        options.setFsm(firstSnapshot);
         options.setServiceFactory(RaftNodeOptions.storage(entries));
         options.setLogUri("log");
         options.setRaftMetaUri(RaftNodeOptions.votes(root));
@@ -147,11 +159,13 @@ public final class RaftMember implements AutoCloseable {
             context.clock().applied(replica.time());
             NodeImpl starting = (NodeImpl) RaftServiceFactory.createRaftNode(context.name(), context.self());
             node = starting;
-            RaftLog entries = context.node().log().of(context.number());
+            RaftLog entries =
+                    context.node().log().of(context.number(), context.node().maintenance());
             entries.protectApplied(replica::applied);
             entries.onDamage(context::damaged);
             ReplicaStateMachine stateMachine =
                     new ReplicaStateMachine(context, replica, starting::getLastAppliedLogIndex);
+            stateMachine.files().recover();
             if (takesPart) {
                 RaftNodeOptions options = RaftNodeOptions.of(context, entries, network, () -> members(starting));
                 options.setFsm(stateMachine);
@@ -300,17 +314,19 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /**
-     * Called once per second. Takes a snapshot if the log has grown long, disk space is low, or the last snapshot was
-     * received from a peer and so shares no files with the data.
+     * Called once per second. Takes a snapshot if the log has grown long, disk space is low, or the last snapshot lacks
+     * digests, or was received from a peer and so shares no files with the data.
      *
      * @param catchingUp whether a member is receiving a snapshot; a new one would truncate the entries it needs next
      */
     public void compactLog(boolean catchingUp) {
         boolean shortOfSpace = context.space().isLow();
-        boolean wait = (catchingUp || joining.get() > 0) && !shortOfSpace;
+        // The snapshot after a child shard's first one truncates nothing.
+        boolean urgent = shortOfSpace || stateMachine.snapshotLacksDigests();
+        boolean wait = (catchingUp || joining.get() > 0) && !urgent;
         long bytes = entries.appended();
         long index = entries.getLastLogIndex();
-        boolean frees = shortOfSpace || stateMachine.hasReceivedSnapshot();
+        boolean frees = urgent || stateMachine.hasReceivedSnapshot();
         boolean now = (frees && !wait)
                 ? snapshotTicks++ % SECONDS_BETWEEN_SNAPSHOTS == 0
                 : !wait && (bytes - bytesBefore > MAX_LOG_BYTES || index - entriesBefore > MAX_LOG_ENTRIES);

@@ -121,7 +121,7 @@ public final class RaftNodeOptions extends NodeOptions {
                         Path.of(snapshots(root)),
                         context.node().throttle(),
                         raft,
-                        context.node().workers(),
+                        context.node().maintenance(),
                         context::damaged);
             }
         });

@@ -1,11 +1,10 @@
 package io.stave.server.cluster.group;
 
-import io.stave.StoreClosedException;
-
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.CorruptionException;
 import io.stave.Snapshot;
 import io.stave.StaveException;
+import io.stave.StoreClosedException;
 import io.stave.server.cluster.wire.PeerNetwork;
 import io.stave.server.replica.Replica;
 import io.stave.server.replica.ReplicaDigest;
@@ -142,7 +141,9 @@ public final class ReplicaDigestCheck {
             last = new Result(index, "");
         } catch (StaveException e) {
             last = new Result(index, "");
-            LOG.log(e instanceof StoreClosedException ? Level.INFO : Level.WARNING, "cannot compare this node's data with that of its peers: " + e.getMessage());
+            LOG.log(
+                    e instanceof StoreClosedException ? Level.INFO : Level.WARNING,
+                    "cannot compare this node's data with that of its peers: " + e.getMessage());
         }
         work = throttle.work;
     }
@@ -167,8 +168,8 @@ public final class ReplicaDigestCheck {
             }
             long took = System.nanoTime() - start;
             work += took;
-// Otherwise the next check would become due, and cancel a long first one.
-ReplicaDigestCheck.this.work = Math.max(ReplicaDigestCheck.this.work, work);
+            // Otherwise the next check would become due, and cancel a long first one.
+            ReplicaDigestCheck.this.work = Math.max(ReplicaDigestCheck.this.work, work);
             if (data.undoBytes() < MAX_UNDO_BYTES) {
                 try {
                     TimeUnit.NANOSECONDS.sleep(SLEEP_FACTOR * took);

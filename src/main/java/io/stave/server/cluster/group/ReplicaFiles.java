@@ -2,8 +2,11 @@ package io.stave.server.cluster.group;
 
 import io.stave.engine.io.DurableFiles;
 import io.stave.engine.segments.StoreFiles;
+import io.stave.server.cluster.machine.Directories;
 import io.stave.server.replica.Replica;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,16 +14,18 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Creates cheap copies of a replica's store, such as Raft snapshots, by hard-linking its immutable segment and hint
- * files. The copies are made from one checkpoint that is updated incrementally, because a fresh checkpoint would read
- * the whole store each time.
+ * Creates cheap copies of a replica's store, such as Raft snapshots, by hard-linking its immutable files. A copy
+ * contains at least everything applied before the call. Copies never wait for each other.
  */
 public final class ReplicaFiles {
 
-    private static final String SOURCE = "snapshot-source";
+    private static final String LOCK = "LOCK";
 
     /** Files that a store recreates by itself. */
-    private static final Set<String> EXCLUDED_FILES = Set.of(StoreFiles.OLD_KEYDIR, "LOCK", "STATS");
+    private static final Set<String> EXCLUDED_FILES = Set.of(StoreFiles.OLD_KEYDIR, LOCK, "STATS", "RESERVE");
+
+    /** Holds the {@link Replica#cleanupMark}. It is not in the store, whose records must be equal on all replicas. */
+    private static final String CLEANED = "cleaned";
 
     private final Path root;
     private final Replica replica;
@@ -30,29 +35,46 @@ public final class ReplicaFiles {
         this.replica = replica;
     }
 
-    /** Creates a store in {@code into} that contains at least everything applied so far. */
-    public synchronized void copyTo(Path into) throws IOException {
-        Path checkpoint = root.resolve(SOURCE);
-        var unused = replica.checkpoint(checkpoint);
-        link(checkpoint, into);
+    /** Restores the replica's cleanup state, and deletes the checkpoint that releases up to 0.4 made copies from. */
+    void recover() {
+        try {
+            Directories.delete(root.resolve("snapshot-source"));
+            replica.restoreCleanup(savedMark());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
-    /**
-     * Also re-verifies every segment that is not vouched for, since it may have been corrupted after it entered the
-     * checkpoint.
-     */
-    synchronized void copyTo(Path into, Predicate<Path> isVouchedFor) throws IOException {
-        Path checkpoint = root.resolve(SOURCE);
-        if (Files.exists(checkpoint)) {
-            try (DirectoryStream<Path> segments = Files.newDirectoryStream(checkpoint, "*.seg")) {
-                for (Path segment : segments) {
-                    if (!isVouchedFor.test(segment)) {
-                        Files.delete(segment);
-                    }
-                }
-            }
+    /** Records that the keys of other shards are deleted, if they are, so that a restart need not search for them. */
+    public void saveCleanup() throws IOException {
+        String mark = replica.cleanupMark();
+        if (!mark.isEmpty() && !mark.equals(savedMark())) {
+            DurableFiles.write(root.resolve(CLEANED), mark);
         }
-        copyTo(into);
+    }
+
+    private String savedMark() throws IOException {
+        Path file = root.resolve(CLEANED);
+        return Files.exists(file) ? Files.readString(file, StandardCharsets.ISO_8859_1) : "";
+    }
+
+    /** Creates a copy that may leave this node. It verifies the files that no Raft snapshot has verified yet. */
+    public void copyTo(Path into) throws IOException {
+        copyTo(
+                into,
+                ReplicaSnapshots.hasKnownDigest(Path.of(RaftNodeOptions.snapshots(root)))
+                        .negate());
+    }
+
+    /** Creates a copy without reading the data. */
+    public void linkTo(Path into) throws IOException {
+        copyTo(into, file -> false);
+    }
+
+    private void copyTo(Path into, Predicate<Path> verify) throws IOException {
+        replica.checkpoint(DurableFiles.createDirectories(into), verify);
+        Files.deleteIfExists(into.resolve(LOCK));
+        DurableFiles.sync(into);
     }
 
     /** Hard-links the immutable files of an idle store into another directory, and copies the rest. */
@@ -62,7 +84,7 @@ public final class ReplicaFiles {
             for (Path file : files) {
                 String name = file.getFileName().toString();
                 Path to = made.resolve(name);
-                if (name.endsWith(".seg") || name.endsWith(".hint")) {
+                if (name.endsWith(".seg") || name.endsWith(".hint") || name.endsWith(".table")) {
                     Files.createLink(to, file);
                 } else if (!EXCLUDED_FILES.contains(name)) {
                     Files.copy(file, to);

@@ -22,6 +22,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.HashMap;
@@ -234,15 +235,26 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
 
     /** Registers the files in a subdirectory of the snapshot with JRaft, along with their digests. */
     static void addFilesWithDigests(SnapshotWriter writer, String part) throws IOException {
+        addFiles(writer, part, Path.of(writer.getPath()).resolveSibling(""), true);
+    }
+
+    /** Registers the files without reading them. Only those shared with one of {@code snapshots} get a digest. */
+    static void addFilesUnread(SnapshotWriter writer, String part, Path snapshots) throws IOException {
+        addFiles(writer, part, snapshots, false);
+    }
+
+    private static void addFiles(SnapshotWriter writer, String part, Path snapshots, boolean read) throws IOException {
         Path root = Path.of(writer.getPath());
-        Map<Object, LocalFileMeta> known = knownDigests(root.resolveSibling(""));
+        Map<Object, LocalFileMeta> known = knownDigests(snapshots);
         try (DirectoryStream<Path> files = Files.newDirectoryStream(root.resolve(part))) {
             for (Path file : files) {
                 LocalFileMeta described = known.get(key(file));
                 if (described == null) {
-                    described = LocalFileMeta.newBuilder()
-                            .setChecksum(FileDigest.of(file).toString())
-                            .build();
+                    described = read
+                            ? LocalFileMeta.newBuilder()
+                                    .setChecksum(FileDigest.of(file).toString())
+                                    .build()
+                            : LocalFileMeta.getDefaultInstance();
                 }
                 if (!writer.addFile(part + "/" + file.getFileName(), described)) {
                     throw new IOException("JRaft rejected the snapshot file " + file);
@@ -251,10 +263,14 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
         }
     }
 
-    /** Returns a test for whether an earlier snapshot has recorded a file's digest. */
-    static Predicate<Path> hasKnownDigest(SnapshotWriter writer) throws IOException {
-        Set<Object> known =
-                knownDigests(Path.of(writer.getPath()).resolveSibling("")).keySet();
+    static boolean lacksDigests(SnapshotReader snapshot) {
+        return snapshot.listFiles().stream()
+                .anyMatch(name -> !((LocalFileMeta) snapshot.getFileMeta(name)).hasChecksum());
+    }
+
+    /** Returns a test for whether a snapshot in this directory has recorded a file's digest. */
+    static Predicate<Path> hasKnownDigest(Path snapshots) throws IOException {
+        Set<Object> known = knownDigests(snapshots).keySet();
         return file -> {
             try {
                 return known.contains(key(file));
@@ -280,6 +296,8 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
                     }
                 }
             }
+        } catch (NoSuchFileException e) {
+            // A newer snapshot has just replaced this one. The remaining files will be read again.
         }
         return known;
     }

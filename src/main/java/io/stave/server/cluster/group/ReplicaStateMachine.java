@@ -30,6 +30,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Raft state machine: applies log entries to a replica, and saves and installs its snapshots.
@@ -46,6 +47,9 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
     /** Briefly holds the old data while a snapshot is installed. */
     private static final String OLD = "data.old";
 
+    /** Holds the new data until then. */
+    private static final String NEXT = "data.next";
+
     private final GroupContext context;
     private final Replica replica;
     private final Path root;
@@ -55,6 +59,7 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
     private volatile String failure = "";
     private volatile boolean started;
     private volatile boolean hasReceivedSnapshot;
+    private volatile boolean snapshotLacksDigests;
 
     /** The last entry included in the most recently loaded snapshot. */
     private volatile LogId loaded = new LogId();
@@ -85,6 +90,11 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
     /** Whether the last snapshot came from a peer. Until the next one, it takes as much space again as the data. */
     boolean hasReceivedSnapshot() {
         return hasReceivedSnapshot;
+    }
+
+    /** Whether the last snapshot has unverified files, whose transfer cannot be resumed, and none was tried since. */
+    boolean snapshotLacksDigests() {
+        return snapshotLacksDigests;
     }
 
     LogId loaded() {
@@ -188,7 +198,7 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
     public void onSnapshotSave(SnapshotWriter writer, Closure done) {
         try {
             replica.skipTo(lastIndex.getAsLong());
-            context.node().workers().execute(() -> done.run(save(writer)));
+            context.node().maintenance().execute(() -> done.run(save(writer)));
         } catch (RuntimeException e) {
             done.run(failed("cannot take a snapshot", e));
         }
@@ -202,9 +212,10 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
 
     /** The copy may be ahead of the snapshot's index, which is safe because it records its own applied index. */
     private Status save(SnapshotWriter writer) {
+        snapshotLacksDigests = false;
         try {
             // Verify new segments first: the digest of a corrupt segment would make peers accept it.
-            files.copyTo(Path.of(writer.getPath(), CHECKPOINT), ReplicaSnapshots.hasKnownDigest(writer));
+            files.copyTo(Path.of(writer.getPath(), CHECKPOINT));
             ReplicaSnapshots.addFilesWithDigests(writer, CHECKPOINT);
             long unusedCount = context.snapshots().incrementAndGet();
             hasReceivedSnapshot = false;
@@ -219,6 +230,11 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
 
     /** A state machine that only creates a group's first snapshot, from a closed store. */
     static StateMachine forBootstrap(Path root) {
+        return forBootstrap(root, null);
+    }
+
+    /** With the directory of a parent shard, the snapshot gets only the digests that the parent's has. */
+    static StateMachine forBootstrap(Path root, @Nullable Path parent) {
         return new StateMachineAdapter() {
             @Override
             public void onApply(Iterator entries) {
@@ -229,7 +245,11 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
             public void onSnapshotSave(SnapshotWriter writer, Closure done) {
                 try {
                     ReplicaFiles.link(data(root), Path.of(writer.getPath(), CHECKPOINT));
-                    ReplicaSnapshots.addFilesWithDigests(writer, CHECKPOINT);
+                    if (parent == null) {
+                        ReplicaSnapshots.addFilesWithDigests(writer, CHECKPOINT);
+                    } else {
+                        ReplicaSnapshots.addFilesUnread(writer, CHECKPOINT, Path.of(RaftNodeOptions.snapshots(parent)));
+                    }
                     done.run(Status.OK());
                 } catch (IOException e) {
                     done.run(failed("cannot bootstrap the group", e));
@@ -243,7 +263,14 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
         try {
             SnapshotMeta meta = reader.load();
             LogId last = new LogId(meta.getLastIncludedIndex(), meta.getLastIncludedTerm());
-            installSnapshot(last, () -> swapData(Path.of(reader.getPath(), CHECKPOINT)));
+            if (replica.applied() < last.getIndex()) {
+                // This takes time proportional to the data, so the old store stays open for stale reads.
+                Directories.delete(root.resolve(NEXT));
+                Directories.delete(root.resolve(OLD));
+                var unused = Stave.restore(Path.of(reader.getPath(), CHECKPOINT), root.resolve(NEXT));
+            }
+            installSnapshot(last, this::swapData);
+            snapshotLacksDigests = ReplicaSnapshots.lacksDigests(reader);
             Directories.delete(root.resolve(OLD)); // also any leftover from a crash during the last install
             if (started) {
                 hasReceivedSnapshot = true;
@@ -275,19 +302,13 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
     }
 
     /**
-     * Replaces the data with a copy of the checkpoint. A crash leaves the old data, the new data, or none, in which
-     * case the snapshot is loaded again.
+     * Replaces the data with the restored snapshot. A crash leaves the old data, the new data, or none, in which case
+     * the snapshot is loaded again.
      */
-    private void swapData(Path checkpoint) {
-        Path data = data(root);
-        Path next = root.resolve("data.next");
-        Path old = root.resolve(OLD);
+    private void swapData() {
         try {
-            Directories.delete(next);
-            Directories.delete(old);
-            var unused = Stave.restore(checkpoint, next);
-            DurableFiles.rename(data, old);
-            DurableFiles.rename(next, data);
+            DurableFiles.rename(data(root), root.resolve(OLD));
+            DurableFiles.rename(root.resolve(NEXT), data(root));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -70,8 +70,8 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
 
     private volatile boolean catchingUp;
 
-/** The snapshot bytes that this replica had received when it was last known to be up to date. */
-private volatile long restoredBytes;
+    /** The snapshot bytes that this replica had received when it was last known to be up to date. */
+    private volatile long restoredBytes;
 
     /**
      * Whether this node is in the group. If not, its data may be stale or incomplete, and requests must go to peers.
@@ -112,21 +112,24 @@ private volatile long restoredBytes;
     }
 
     /**
- * Whether this shard replica is catching up from a snapshot while a peer leads. That takes time proportional to the
- * data, so requests should go to the peers.
- */
-boolean isRestoring() {
-return context.snapshotBytes().get() != restoredBytes && context.number() != GroupContext.HOME && !leads() && member().leader() != null;
-}
+     * Whether this shard replica is catching up from a snapshot while a peer leads. That takes time proportional to the
+     * data, so requests should go to the peers.
+     */
+    boolean isRestoring() {
+        return context.snapshotBytes().get() != restoredBytes
+                && context.number() != GroupContext.HOME
+                && !leads()
+                && member().leader() != null;
+    }
 
-private void checkRestored() {
-long received = context.snapshotBytes().get();
-if (received != restoredBytes && !supervisor.isStopped()) {
-var unused = member().upToDate().thenRun(() -> restoredBytes = received);
-}
-}
+    private void checkRestored() {
+        long received = context.snapshotBytes().get();
+        if (received != restoredBytes && !supervisor.isStopped()) {
+            var unused = member().upToDate().thenRun(() -> restoredBytes = received);
+        }
+    }
 
-public GroupContext context() {
+    public GroupContext context() {
         return context;
     }
 
@@ -439,7 +442,7 @@ public GroupContext context() {
         expiries.updateOffset(member());
         if (isMember && !member().hasFailed()) {
             freshness.checkLag(context.number() == GroupContext.HOME);
-checkRestored();
+            checkRestored();
         }
     }
 

@@ -267,9 +267,10 @@ public final class LocalShards implements AutoCloseable {
             if (late && led) {
                 new RaftLog(node.log().open(), number).deleteAll(); // Start empty; the leader sends a snapshot.
             } else {
-                parent.member().files().copyTo(ReplicaStateMachine.data(next));
+                // Clients wait for these steps, so none may read the data.
+                parent.member().files().linkTo(ReplicaStateMachine.data(next));
                 ReplicaState.inherit(ReplicaStateMachine.data(next), child);
-                RaftMember.bootstrap(context(number, next, own), members, child.index());
+                RaftMember.bootstrapChild(context(number, next, own), members, child.index(), parent.context());
             }
             LocalShard made = commitAndStart(number, own, next);
             if (made != null && parent.member().isLeader()) {
@@ -327,6 +328,9 @@ public final class LocalShards implements AutoCloseable {
         if (System.nanoTime() - since > SPLIT_RETENTION_NANOS) {
             try {
                 shard.deleteForeign(LocalShards::pause);
+                shard.member().files().saveCleanup();
+            } catch (IOException e) {
+                // The replica was deleted, or the disk is full. The next round tries again.
             } catch (ServiceException | StaveException e) {
                 // The store is being reopened, or the server is stopping.
             }

@@ -103,7 +103,8 @@ public final class Shards implements ShardSource, AutoCloseable {
     @Override
     public ShardHandle shard(int number) {
         LocalShard local = local(number);
-        if (local != null && local.isMember() && !local.isRestoring()) { return local;
+        if (local != null && local.isMember() && !local.isRestoring()) {
+            return local;
         }
         check.run();
         return remote(number);
@@ -301,7 +302,8 @@ public final class Shards implements ShardSource, AutoCloseable {
 
     private static boolean isComplete(@Nullable LocalShard shard) {
         return shard != null
-                && shard.member().hasLeader() && !shard.isRestoring()
+                && shard.member().hasLeader()
+                && !shard.isRestoring()
                 && shard.member().members().contains(shard.context().self());
     }
 

@@ -2,6 +2,7 @@ package io.stave.server.cluster.group;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -25,9 +26,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the log storage contract that JRaft relies on, with another group's log in the same store. */
 class RaftLogTest {
@@ -44,11 +49,15 @@ class RaftLogTest {
     }
 
     private RaftLog log(Stave store, int group) {
+        return log(store, group, Runnable::run);
+    }
+
+    private RaftLog log(Stave store, int group, Executor background) {
         members = new ConfigurationManager();
         LogStorageOptions options = new LogStorageOptions();
         options.setConfigurationManager(members);
         options.setLogEntryCodecFactory(LogEntryV2CodecFactory.getInstance());
-        RaftLog log = new RaftLog(store, group);
+        RaftLog log = new RaftLog(store, group, null, background);
         assertTrue(log.init(options));
         return log;
     }
@@ -192,6 +201,59 @@ class RaftLogTest {
             assertFalse(log.truncateSuffix(2));
             assertEquals(3, log.getLastLogIndex());
             assertTrue(log.hasDiverged());
+        }
+    }
+
+    private static void append(RaftLog log, long from, long to) {
+        Random random = new Random(1);
+        List<LogEntry> entries = LongStream.rangeClosed(from, to)
+                .mapToObj(index -> entry(index, 1, random))
+                .toList();
+        assertEquals(entries.size(), log.appendEntries(entries));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void truncatedEntriesAreDeletedInTheBackground(boolean restart) {
+        List<Runnable> tasks = new ArrayList<>();
+        try (Stave store = open()) {
+            RaftLog log = log(store, GROUP, tasks::add);
+            append(log, 1, 2_500);
+            long keys = store.stats().keys();
+
+            assertTrue(log.truncatePrefix(2_401));
+            if (restart) {
+                tasks.clear();
+                log = log(store, GROUP, tasks::add);
+            }
+
+            assertNull(log.getEntry(2_400));
+            assertEquals(keys, store.stats().keys());
+            tasks.forEach(Runnable::run);
+            assertEquals(keys - 2_400, store.stats().keys());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void pendingDeletesSpareReusedIndices(boolean newReplica) {
+        List<Runnable> tasks = new ArrayList<>();
+        try (Stave store = open()) {
+            RaftLog log = log(store, GROUP, tasks::add);
+            append(log, 1, 20);
+            assertTrue(log.truncatePrefix(15));
+            if (newReplica) {
+                log.shutdown();
+                log.deleteAll();
+                log = log(store, GROUP);
+            }
+            assertTrue(log.reset(5));
+            append(log, 5, 6);
+
+            tasks.forEach(Runnable::run);
+
+            assertNotNull(log.getEntry(5));
+            assertNotNull(log.getEntry(6));
         }
     }
 }

@@ -230,4 +230,28 @@ class ReplicaSnapshotsTest {
         assertThrows(IOException.class, () -> receiver.add(table, arrived));
         assertFalse(Files.exists(root.resolve("here/outside")));
     }
+
+    @Test
+    void childSnapshotInheritsDigestsAndCanBeSentWithoutTheRest() throws Exception {
+        Files.write(root.resolve("store/keydir-1.table"), new byte[] {1});
+        Files.createFile(root.resolve("store/empty"));
+        sender = open("child");
+        sender.setServerAddr(new Endpoint("127.0.0.1", 1));
+        try (SnapshotWriter writer = sender.create()) {
+            ReplicaFiles.link(root.resolve("store"), Path.of(writer.getPath(), "data"));
+            ReplicaSnapshots.addFilesUnread(writer, "data", root.resolve("there"));
+            assertTrue(writer.saveMeta(SnapshotMeta.newBuilder()
+                    .setLastIncludedIndex(11)
+                    .setLastIncludedTerm(1)
+                    .build()));
+        }
+
+        assertTrue(ReplicaSnapshots.hasKnownDigest(root.resolve("child")).test(root.resolve("store/0.seg")));
+        assertTrue(transfer());
+        try (SnapshotReader snapshot = sender.open()) {
+            assertTrue(ReplicaSnapshots.lacksDigests(snapshot));
+            assertTrue(Files.isSameFile(
+                    root.resolve("store/keydir-1.table"), Path.of(snapshot.getPath(), "data/keydir-1.table")));
+        }
+    }
 }

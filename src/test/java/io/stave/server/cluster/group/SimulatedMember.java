@@ -26,6 +26,7 @@ public final class SimulatedMember {
         NodeContext node = new NodeContext(
                 Runnable::run,
                 Runnable::run,
+                Runnable::run,
                 machine,
                 new ClusterClock(machine::millis, machine::nanos),
                 new RaftLogStore(root, machine),
