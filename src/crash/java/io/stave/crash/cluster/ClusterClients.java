@@ -1,5 +1,6 @@
 package io.stave.crash.cluster;
 
+import java.util.stream.IntStream;
 import io.stave.crash.check.KeyHistory;
 import io.stave.crash.check.KeyHistory.Kind;
 import io.stave.crash.check.KeyHistory.Operation;
@@ -229,7 +230,9 @@ final class ClusterClients implements AutoCloseable {
 
     /** When the TTL of a just-acknowledged write starts. With an earlier release, it starts at the request. */
     private long ttlStart(long asked) {
-        return scripts ? StallDetector.earliestArrival(asked) : asked;
+        long arrived = scripts ? StallDetector.earliestArrival(asked) : asked;
+// Any node may have been the leader that the write was forwarded to.
+return IntStream.range(0, http.size()).mapToLong(node -> cluster.node(node).pauses.ttlStart(asked, arrived)).min().orElse(arrived);
     }
 
     ClientWorkload expiring(int client) {

@@ -53,6 +53,9 @@ final class TestNode {
 
     volatile @Nullable Jvm process;
     private volatile boolean paused;
+private volatile long pauseSignalled;
+private volatile long pauseEffective;
+final PauseHistory pauses = new PauseHistory();
 
     TestNode(Path directory, @Nullable Volume volume, String classPath) {
         this.directory = directory;
@@ -161,15 +164,18 @@ final class TestNode {
     }
 
     void pause() throws IOException, InterruptedException {
-        if (isAlive()) {
-            process.pause();
+        if (runs()) {
+pauseSignalled = System.nanoTime();
+process.pause();
+pauseEffective = System.nanoTime();
             paused = true;
         }
     }
 
     void resume() throws IOException, InterruptedException {
         if (paused && process != null) {
-            process.resume();
+            pauses.add(pauseSignalled, pauseEffective, System.nanoTime());
+process.resume();
         }
         paused = false;
     }
