@@ -46,7 +46,9 @@ public final class Follower implements AutoCloseable {
     /** Start of the last successful namespace listing in epoch milliseconds, or 0. */
     private volatile long lastDiscoveryMillis;
 
-    private volatile @Nullable String lastError;
+    /** The error of each loop whose last attempt failed. One loop's success says nothing about another. */
+private final Map<Step, String> errors = new ConcurrentHashMap<>();
+
     private volatile @Nullable RuntimeException failure;
 
     /**
@@ -127,11 +129,11 @@ public final class Follower implements AutoCloseable {
         while (ended.getCount() > 0) {
             try {
                 step.run();
-                lastError = null;
+                errors.remove(step);
                 pause = MIN_BACKOFF_MILLIS;
             } catch (IOException | ServiceException e) {
                 check.connectionLost();
-                lastError = e instanceof IOException io ? ServerClient.reason(io) : e.getMessage();
+                errors.put(step, e instanceof IOException io ? ServerClient.reason(io) : String.valueOf(e.getMessage()));
                 boolean unused = await(pause);
                 pause = Math.min(2 * pause, MAX_BACKOFF_MILLIS);
             } catch (RuntimeException e) {
@@ -198,7 +200,7 @@ public final class Follower implements AutoCloseable {
         }
         long now = System.currentTimeMillis();
         long lag = oldest == 0 ? -1 : Math.max(0, now - oldest);
-        return new Status(lag, complete, namespaces.size(), copied, lastError);
+        return new Status(lag, complete, namespaces.size(), copied, errors.values().stream().sorted().findFirst().orElse(null));
     }
 
     /** Stops following and closes the copy. */

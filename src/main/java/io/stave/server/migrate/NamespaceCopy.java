@@ -1,5 +1,6 @@
 package io.stave.server.migrate;
 
+import java.util.concurrent.TimeUnit;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.server.migrate.SourceServer.Entry;
@@ -43,13 +44,17 @@ final class NamespaceCopy {
     /** Pending data beyond this size is written with its position, even in the middle of a source batch. */
     private static final long MAX_PENDING_BYTES = 16L << 20;
 
-    /** Memory cost of an entry, excluding key and value. */
+    /** The same once fetching it has taken this long, so that a copy that never catches up still makes progress. */
+private static final long MAX_PENDING_MILLIS = 10_000;
+
+/** Memory cost of an entry, excluding key and value. */
     private static final int OVERHEAD = 200;
 
     /** How often the position is saved while nothing changes. */
     private static final int IDLE_SAVE_INTERVAL_MILLIS = 60_000;
 
     private static final int PAGE_KEYS = 1_000;
+private static final int MAX_PAGE_CHANGES = 10_000;
 
     /** The poll interval while copied values are ahead of the change feed. */
     private static final int SHORT_WAIT_MILLIS = 100;
@@ -57,13 +62,16 @@ final class NamespaceCopy {
     /**
      * Tuning parameters.
      *
-     * @param page keys per request
+     * @param page the maximum number of keys per request
      * @param batchTimeoutMillis how long to wait for the rest of a source batch, which may never complete while a
      *     cluster key is written continuously, and for the change feed to catch up with the listing
-     */
-    record Tuning(int page, long batchTimeoutMillis) {}
+     * @param pendingMillis see {@link #MAX_PENDING_MILLIS}
+ */
+record Tuning(int page, long batchTimeoutMillis, long pendingMillis) {
+Tuning(int page, long batchTimeoutMillis) { this(page, batchTimeoutMillis, MAX_PENDING_MILLIS); }
+}
 
-    static final Tuning DEFAULT_TUNING = new Tuning(PAGE_KEYS, 1_000);
+    static final Tuning DEFAULT_TUNING = new Tuning(MAX_PAGE_CHANGES, 1_000);
 
     /**
      * The position of the copy.
@@ -103,6 +111,7 @@ final class NamespaceCopy {
     private final KeyValueService copy;
     private final Namespace namespace;
     private final Tuning tuning;
+private final PageSize pageSize;
     private final NamespacedKey record;
 
     /** The stored position; null before the first page and when the listing must restart. */
@@ -113,6 +122,7 @@ final class NamespaceCopy {
 
     private final Map<NamespacedKey, Command> gathered = new LinkedHashMap<>();
     private long gatheredBytes;
+private long gatheredMillis;
 
     /**
      * Keys whose copied value is newer than the change feed, with that version. Until the matching change arrives, part
@@ -144,6 +154,7 @@ final class NamespaceCopy {
         this.copy = copy;
         this.namespace = namespace;
         this.tuning = manner;
+this.pageSize = new PageSize(manner.page);
         this.record = NamespacedKey.clusterRecord("copied/" + namespace.name());
         Value found = join(copy.get(record, Consistency.QUORUM));
         if (found != null) {
@@ -205,7 +216,7 @@ final class NamespaceCopy {
     }
 
     private void list(@Nullable CopyPosition from) throws IOException {
-        Page page = source.list(namespace, from == null ? null : from.page, tuning.page);
+        Page page = source.list(namespace, from == null ? null : from.page, Math.min(PAGE_KEYS, tuning.page));
         int few = keysWithinLimit(page.entries());
         if (few < page.entries().size()) {
             page = source.list(namespace, from == null ? null : from.page, few);
@@ -281,9 +292,21 @@ final class NamespaceCopy {
         } while (from != null);
     }
 
-    private void follow(CopyPosition from, long waitMillis) throws IOException {
+    private @Nullable Page fetchChanges(long waitMillis) throws IOException {
+long started = System.nanoTime();
+try {
+Page page = source.changes(namespace, cursor, pageSize.keys(), waitMillis);
+long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started);
+return page != null && pageSize.received(page.entries(), millis) ? source.changes(namespace, cursor, pageSize.keys(), 0) : page;
+} catch (IOException e) {
+pageSize.failed();
+throw e;
+}
+}
+
+private void follow(CopyPosition from, long waitMillis) throws IOException {
         long asked = System.currentTimeMillis();
-        Page page = source.changes(namespace, cursor, tuning.page, waitMillis);
+        Page page = fetchChanges(waitMillis);
         if (page == null) {
             if (!isEmpty()) {
                 check.verify(namespace, cursor);
@@ -315,7 +338,8 @@ final class NamespaceCopy {
         check.remember(cursor);
         lagging = page.lagging();
         long now = System.currentTimeMillis();
-        boolean isWhole = !page.more() && ahead.isEmpty();
+        gatheredMillis += gatheredBytes > 0 ? Math.max(0, now - asked) : 0;
+boolean isWhole = !page.more() && ahead.isEmpty();
         boolean isLate = !page.more() && !ahead.isEmpty() && asked - aheadSince >= tuning.batchTimeoutMillis;
         // An empty response shows that nothing changed until the wait ended.
         long reached = page.entries().isEmpty() ? Math.min(now, asked + waitMillis) : asked;
@@ -332,7 +356,7 @@ final class NamespaceCopy {
             ahead.clear();
             complete = reached;
             isComplete = true;
-        } else if (gatheredBytes > MAX_PENDING_BYTES) {
+        } else if (gatheredBytes > MAX_PENDING_BYTES || gatheredMillis >= tuning.pendingMillis) {
             write(new CopyPosition(complete, cursor, null, null));
         }
     }
@@ -398,7 +422,8 @@ final class NamespaceCopy {
     private void forget() {
         gathered.clear();
         gatheredBytes = 0;
-        uploaded.clear();
+        gatheredMillis = 0;
+uploaded.clear();
     }
 
     /** Atomically writes the pending changes and, if given, the new position. */

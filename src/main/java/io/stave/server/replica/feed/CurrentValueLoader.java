@@ -1,5 +1,10 @@
 package io.stave.server.replica.feed;
 
+import io.stave.server.service.Command;
+import io.stave.server.service.Result;
+import io.stave.server.service.ServiceException.Reason;
+import java.util.concurrent.CompletionException;
+import java.util.stream.IntStream;
 import io.stave.server.service.ChangedKeys;
 import io.stave.server.service.ChangedKeys.ChangedKey;
 import io.stave.server.service.ChangedKeys.Query;
@@ -13,75 +18,105 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Adds the current value of each key to a page of changes, a few keys at a time. */
+/**
+ * Adds values to a page of a cluster's changes. Any replica's value will do if it is at least as new as the change, so
+ * only keys that turn out older or absent are read again with a quorum.
+ */
 public final class CurrentValueLoader {
 
-    /** The number of concurrent reads, each of up to 1 MiB. */
-    private static final int PARALLEL_READS = 8;
+/** The keys of the first read. Each value may have 1 MiB; later reads grow while the values are small. */
+private static final int INITIAL_GROUP = 8;
 
-    private final KeyValueService service;
-    private final Query query;
-    private final ChangedKeys changed;
-    private final List<ChangedKey> done = new ArrayList<>();
-    private final CompletableFuture<ChangedKeys> future = new CompletableFuture<>();
-    private long left;
+private static final int MAX_GROUP = 1_024;
+private static final int GROWTH = 4;
 
-    private CurrentValueLoader(KeyValueService service, Query query, ChangedKeys changed) {
-        this.service = service;
-        this.query = query;
-        this.changed = changed;
-        this.left = query.valueBytes();
-    }
+private final KeyValueService service;
+private final Query query;
+private final ChangedKeys page;
+private final List<ChangedKey> changes;
+private final CompletableFuture<ChangedKeys> future = new CompletableFuture<>();
 
-    /** Reads the values through the service. */
-    public static CompletableFuture<ChangedKeys> add(KeyValueService service, Query query, ChangedKeys changed) {
-        CurrentValueLoader values = new CurrentValueLoader(service, query, changed);
-        values.loadRemaining();
-        return values.future;
-    }
+/** The indexes of the changes that are still to be read at the current level. */
+private List<Integer> pending;
 
-    /** Loops until a read has to wait, so that completed reads do not cause recursion. */
-    private void loadRemaining() {
-        List<ChangedKey> changes = changed.changes();
-        while (done.size() < changes.size()) {
-            int together = query.valueBytes() < Value.CHUNK_LENGTH
-                    ? 1
-                    : PARALLEL_READS; // a smaller budget means that memory is scarce
-            List<ChangedKey> group = changes.subList(done.size(), Math.min(done.size() + together, changes.size()));
-            List<CompletableFuture<@Nullable Value>> values =
-                    group.stream().map(this::get).toList();
-            CompletableFuture<Void> all = CompletableFuture.allOf(values.toArray(CompletableFuture<?>[]::new));
-            if (!all.isDone() || all.isCompletedExceptionally()) {
-                var unused = all.whenComplete((nothing, failure) -> {
-                    if (failure != null) {
-                        future.completeExceptionally(ServiceException.cause(failure));
-                    } else {
-                        add(group, values);
-                        loadRemaining();
-                    }
-                });
-                return;
-            }
-            add(group, values);
-        }
-        future.complete(new ChangedKeys(done, changed.cursor(), changed.more(), changed.lagMillis()));
-    }
+private final List<Integer> unconfirmed = new ArrayList<>();
+private Consistency level = Consistency.ONE;
+private int groupSize;
+private int maxGroupSize;
+private long bytesLeft;
 
-    private CompletableFuture<@Nullable Value> get(ChangedKey change) {
-        return change.deleted()
-                ? CompletableFuture.completedFuture(null)
-                : service.get(NamespacedKey.of(query.namespace(), change.key()), Consistency.QUORUM);
-    }
+private CurrentValueLoader(KeyValueService service, Query query, ChangedKeys page) {
+this.service = service;
+this.query = query;
+this.page = page;
+this.changes = new ArrayList<>(page.changes());
+this.pending = IntStream.range(0, changes.size()).filter(i -> !page.changes().get(i).deleted()).boxed().toList();
+this.bytesLeft = query.valueBytes();
+this.maxGroupSize = bytesLeft < Value.CHUNK_LENGTH ? 1 : MAX_GROUP; // a small budget means scarce memory
+this.groupSize = Math.min(INITIAL_GROUP, maxGroupSize);
+}
 
-    private void add(List<ChangedKey> group, List<CompletableFuture<@Nullable Value>> values) {
-        for (int i = 0; i < group.size(); i++) {
-            ChangedKey change = group.get(i);
-            Value value = values.get(i).join();
-            if (value != null && value.bytes().length > left) {
-                value = value.withoutBytes();
-            }
-            left -= value == null ? 0 : value.bytes().length;
-            done.add(new ChangedKey(change.key(), change.version(), change.deleted(), change.expiry(), value));
-        }
-    }
+/** Reads the values through the service. */
+public static CompletableFuture<ChangedKeys> add(KeyValueService service, Query query, ChangedKeys changed) {
+CurrentValueLoader values = new CurrentValueLoader(service, query, changed);
+values.loadRemaining();
+return values.future;
+}
+
+/** Loops until a read has to wait, so that completed reads do not cause recursion. */
+private void loadRemaining() {
+while (!pending.isEmpty()) {
+CompletableFuture<?> read = readGroup();
+if (!read.isDone() || read.isCompletedExceptionally()) {
+var unused = read.thenRun(this::loadRemaining).exceptionally(failure -> {
+future.completeExceptionally(ServiceException.cause(failure));
+return null;
+});
+return;
+}
+}
+future.complete(new ChangedKeys(changes, page.cursor(), page.more(), page.lagMillis()));
+}
+
+private CompletableFuture<?> readGroup() {
+List<Command> gets = pending.stream().limit(groupSize)
+.<Command>map(i -> new Command.Get(NamespacedKey.of(query.namespace(), changes.get(i).key()))).toList();
+return service.executeEach(gets, level).thenAccept(outcome -> accept(outcome.results())).exceptionally(failure -> {
+// The values were larger than expected, or a split has separated the keys.
+if (gets.size() > 1 && ServiceException.cause(failure) instanceof ServiceException known
+&& (known.reason() == Reason.VALUE_TOO_LONG || known.reason() == Reason.CROSS_SLOT)) {
+maxGroupSize = Math.max(1, gets.size() / GROWTH);
+groupSize = Math.min(INITIAL_GROUP, maxGroupSize);
+return null;
+}
+throw new CompletionException(ServiceException.cause(failure));
+});
+}
+
+private void accept(List<Result> results) {
+int longest = 1;
+for (int i = 0; i < results.size(); i++) {
+Value value = results.get(i).value();
+longest = Math.max(longest, value == null ? 0 : value.inlineLength());
+accept(pending.get(i), value);
+}
+int fitting = Math.max(INITIAL_GROUP, Value.CHUNK_LENGTH / longest);
+groupSize = Math.min(maxGroupSize, Math.min(GROWTH * groupSize, fitting));
+pending = pending.subList(results.size(), pending.size());
+if (pending.isEmpty() && level == Consistency.ONE) {
+level = Consistency.QUORUM;
+pending = unconfirmed;
+}
+}
+
+private void accept(int index, @Nullable Value found) {
+ChangedKey change = changes.get(index);
+if (level == Consistency.ONE && (found == null || found.version() < change.version())) {
+unconfirmed.add(index);
+} else if (found != null) {
+Value value = found.inlineLength() > bytesLeft ? found.withoutBytes() : found;
+bytesLeft -= value.inlineLength();
+changes.set(index, new ChangedKey(change.key(), change.version(), false, change.expiry(), value));
+}
+}
 }
