@@ -1,6 +1,5 @@
 package io.stave.crash.cluster;
 
-import java.util.stream.IntStream;
 import io.stave.crash.check.KeyHistory;
 import io.stave.crash.check.KeyHistory.Kind;
 import io.stave.crash.check.KeyHistory.Operation;
@@ -28,6 +27,7 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.stream.IntStream;
 
 /**
  * A set of HTTP and Redis clients that share a few keys and record their histories. They periodically move to new keys
@@ -231,8 +231,11 @@ final class ClusterClients implements AutoCloseable {
     /** When the TTL of a just-acknowledged write starts. With an earlier release, it starts at the request. */
     private long ttlStart(long asked) {
         long arrived = scripts ? StallDetector.earliestArrival(asked) : asked;
-// Any node may have been the leader that the write was forwarded to.
-return IntStream.range(0, http.size()).mapToLong(node -> cluster.node(node).pauses.ttlStart(asked, arrived)).min().orElse(arrived);
+        // Any node may have been the leader that the write was forwarded to.
+        return IntStream.range(0, http.size())
+                .mapToLong(node -> cluster.node(node).pauses.ttlStart(asked, arrived))
+                .min()
+                .orElse(arrived);
     }
 
     ClientWorkload expiring(int client) {

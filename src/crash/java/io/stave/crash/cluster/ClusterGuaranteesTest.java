@@ -101,27 +101,27 @@ class ClusterGuaranteesTest {
     }
 
     /** Checks two grants of a two-second lock around a pause from second 1 to second 5. */
-private static void grantTwice(double firstAsked, double firstArrived, double secondAsked, double secondArrived) {
-PauseHistory pauses = new PauseHistory();
-pauses.add(seconds(1), seconds(1.01), seconds(5));
-LockHistory lock = new LockHistory();
-for (double[] grant : new double[][] {{firstAsked, firstArrived}, {secondAsked, secondArrived}}) {
-long asked = seconds(grant[0]);
-long arrived = seconds(grant[1]);
-lock.taken("client " + asked, asked, arrived, pauses.ttlStart(asked, arrived) + seconds(2), 0);
-}
-}
+    private static void grantTwice(double firstAsked, double firstArrived, double secondAsked, double secondArrived) {
+        PauseHistory pauses = new PauseHistory();
+        pauses.add(seconds(1), seconds(1.01), seconds(5));
+        LockHistory lock = new LockHistory();
+        for (double[] grant : new double[][] {{firstAsked, firstArrived}, {secondAsked, secondArrived}}) {
+            long asked = seconds(grant[0]);
+            long arrived = seconds(grant[1]);
+            lock.taken("client " + asked, asked, arrived, pauses.ttlStart(asked, arrived) + seconds(2), 0);
+        }
+    }
 
-@Test
-void checkerExcusesOnlyAGrantThatAPauseMayHaveHeldBack() {
-grantTwice(0.99, 5.01, 3, 5.1);
-assertViolation(() -> grantTwice(2, 5.01, 3, 5.1)); // both were decided after the pause
-assertViolation(() -> grantTwice(0.99, 3, 4, 4.1)); // the paused node was not involved
-assertViolation(() -> grantTwice(0.5, 0.6, 2, 2.1)); // the next leader expired the lock early
-assertViolation(() -> grantTwice(6, 9, 9.5, 9.6)); // slow, but not paused
-}
+    @Test
+    void checkerExcusesOnlyAGrantThatAPauseMayHaveHeldBack() {
+        grantTwice(0.99, 5.01, 3, 5.1);
+        assertViolation(() -> grantTwice(2, 5.01, 3, 5.1)); // both were decided after the pause
+        assertViolation(() -> grantTwice(0.99, 3, 4, 4.1)); // the paused node was not involved
+        assertViolation(() -> grantTwice(0.5, 0.6, 2, 2.1)); // the next leader expired the lock early
+        assertViolation(() -> grantTwice(6, 9, 9.5, 9.6)); // slow, but not paused
+    }
 
-@Test
+    @Test
     void checkerRejectsKeysThatExpireEarlyOrLate() {
         ExpiringKey key = new ExpiringKey("key", 0, seconds(1));
         assertViolation(() -> new ExpiringKey("early", 0, seconds(1)).seen(false, seconds(0.4), seconds(0.45)));

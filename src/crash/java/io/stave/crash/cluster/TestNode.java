@@ -53,9 +53,9 @@ final class TestNode {
 
     volatile @Nullable Jvm process;
     private volatile boolean paused;
-private volatile long pauseSignalled;
-private volatile long pauseEffective;
-final PauseHistory pauses = new PauseHistory();
+    private volatile long pauseSignalled;
+    private volatile long pauseEffective;
+    final PauseHistory pauses = new PauseHistory();
 
     TestNode(Path directory, @Nullable Volume volume, String classPath) {
         this.directory = directory;
@@ -165,9 +165,9 @@ final PauseHistory pauses = new PauseHistory();
 
     void pause() throws IOException, InterruptedException {
         if (runs()) {
-pauseSignalled = System.nanoTime();
-process.pause();
-pauseEffective = System.nanoTime();
+            pauseSignalled = System.nanoTime();
+            process.pause();
+            pauseEffective = System.nanoTime();
             paused = true;
         }
     }
@@ -175,7 +175,7 @@ pauseEffective = System.nanoTime();
     void resume() throws IOException, InterruptedException {
         if (paused && process != null) {
             pauses.add(pauseSignalled, pauseEffective, System.nanoTime());
-process.resume();
+            process.resume();
         }
         paused = false;
     }

@@ -6,13 +6,15 @@ import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.format.manifest.History;
 import io.stave.engine.io.StoreId;
+import io.stave.engine.io.WriterHistory;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.read.BlobFiles;
 import io.stave.engine.read.ReadPath;
+import java.util.List;
 import java.util.Objects;
 
 /** The implementation of {@link Changes} for an open store. */
-public final class StoreChanges implements Changes {
+public final class StoreChanges implements Changes, WriterHistory {
 
     private final Store store;
     private final byte[] prefix;
@@ -47,6 +49,21 @@ public final class StoreChanges implements Changes {
     @Override
     public String storeId() {
         return store.id.toString();
+    }
+
+    @Override
+    public long currentWriter() {
+        return writer(1);
+    }
+
+    @Override
+    public long previousWriter() {
+        return writer(2);
+    }
+
+    private long writer(int fromEnd) {
+        List<History.Epoch> epochs = store.source.history().epochs();
+        return epochs.size() < fromEnd ? 0 : epochs.get(epochs.size() - fromEnd).id();
     }
 
     @Override

@@ -47,7 +47,7 @@ public final class Follower implements AutoCloseable {
     private volatile long lastDiscoveryMillis;
 
     /** The error of each loop whose last attempt failed. One loop's success says nothing about another. */
-private final Map<Step, String> errors = new ConcurrentHashMap<>();
+    private final Map<Step, String> errors = new ConcurrentHashMap<>();
 
     private volatile @Nullable RuntimeException failure;
 
@@ -133,7 +133,8 @@ private final Map<Step, String> errors = new ConcurrentHashMap<>();
                 pause = MIN_BACKOFF_MILLIS;
             } catch (IOException | ServiceException e) {
                 check.connectionLost();
-                errors.put(step, e instanceof IOException io ? ServerClient.reason(io) : String.valueOf(e.getMessage()));
+                errors.put(
+                        step, e instanceof IOException io ? ServerClient.reason(io) : String.valueOf(e.getMessage()));
                 boolean unused = await(pause);
                 pause = Math.min(2 * pause, MAX_BACKOFF_MILLIS);
             } catch (RuntimeException e) {
@@ -200,7 +201,12 @@ private final Map<Step, String> errors = new ConcurrentHashMap<>();
         }
         long now = System.currentTimeMillis();
         long lag = oldest == 0 ? -1 : Math.max(0, now - oldest);
-        return new Status(lag, complete, namespaces.size(), copied, errors.values().stream().sorted().findFirst().orElse(null));
+        return new Status(
+                lag,
+                complete,
+                namespaces.size(),
+                copied,
+                errors.values().stream().sorted().findFirst().orElse(null));
     }
 
     /** Stops following and closes the copy. */

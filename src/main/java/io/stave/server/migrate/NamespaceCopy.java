@@ -1,6 +1,5 @@
 package io.stave.server.migrate;
 
-import java.util.concurrent.TimeUnit;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.server.migrate.SourceServer.Entry;
@@ -31,6 +30,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -45,16 +45,16 @@ final class NamespaceCopy {
     private static final long MAX_PENDING_BYTES = 16L << 20;
 
     /** The same once fetching it has taken this long, so that a copy that never catches up still makes progress. */
-private static final long MAX_PENDING_MILLIS = 10_000;
+    private static final long MAX_PENDING_MILLIS = 10_000;
 
-/** Memory cost of an entry, excluding key and value. */
+    /** Memory cost of an entry, excluding key and value. */
     private static final int OVERHEAD = 200;
 
     /** How often the position is saved while nothing changes. */
     private static final int IDLE_SAVE_INTERVAL_MILLIS = 60_000;
 
     private static final int PAGE_KEYS = 1_000;
-private static final int MAX_PAGE_CHANGES = 10_000;
+    private static final int MAX_PAGE_CHANGES = 10_000;
 
     /** The poll interval while copied values are ahead of the change feed. */
     private static final int SHORT_WAIT_MILLIS = 100;
@@ -66,10 +66,12 @@ private static final int MAX_PAGE_CHANGES = 10_000;
      * @param batchTimeoutMillis how long to wait for the rest of a source batch, which may never complete while a
      *     cluster key is written continuously, and for the change feed to catch up with the listing
      * @param pendingMillis see {@link #MAX_PENDING_MILLIS}
- */
-record Tuning(int page, long batchTimeoutMillis, long pendingMillis) {
-Tuning(int page, long batchTimeoutMillis) { this(page, batchTimeoutMillis, MAX_PENDING_MILLIS); }
-}
+     */
+    record Tuning(int page, long batchTimeoutMillis, long pendingMillis) {
+        Tuning(int page, long batchTimeoutMillis) {
+            this(page, batchTimeoutMillis, MAX_PENDING_MILLIS);
+        }
+    }
 
     static final Tuning DEFAULT_TUNING = new Tuning(MAX_PAGE_CHANGES, 1_000);
 
@@ -111,7 +113,7 @@ Tuning(int page, long batchTimeoutMillis) { this(page, batchTimeoutMillis, MAX_P
     private final KeyValueService copy;
     private final Namespace namespace;
     private final Tuning tuning;
-private final PageSize pageSize;
+    private final PageSize pageSize;
     private final NamespacedKey record;
 
     /** The stored position; null before the first page and when the listing must restart. */
@@ -122,7 +124,7 @@ private final PageSize pageSize;
 
     private final Map<NamespacedKey, Command> gathered = new LinkedHashMap<>();
     private long gatheredBytes;
-private long gatheredMillis;
+    private long gatheredMillis;
 
     /**
      * Keys whose copied value is newer than the change feed, with that version. Until the matching change arrives, part
@@ -154,7 +156,7 @@ private long gatheredMillis;
         this.copy = copy;
         this.namespace = namespace;
         this.tuning = manner;
-this.pageSize = new PageSize(manner.page);
+        this.pageSize = new PageSize(manner.page);
         this.record = NamespacedKey.clusterRecord("copied/" + namespace.name());
         Value found = join(copy.get(record, Consistency.QUORUM));
         if (found != null) {
@@ -293,18 +295,20 @@ this.pageSize = new PageSize(manner.page);
     }
 
     private @Nullable Page fetchChanges(long waitMillis) throws IOException {
-long started = System.nanoTime();
-try {
-Page page = source.changes(namespace, cursor, pageSize.keys(), waitMillis);
-long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started);
-return page != null && pageSize.received(page.entries(), millis) ? source.changes(namespace, cursor, pageSize.keys(), 0) : page;
-} catch (IOException e) {
-pageSize.failed();
-throw e;
-}
-}
+        long started = System.nanoTime();
+        try {
+            Page page = source.changes(namespace, cursor, pageSize.keys(), waitMillis);
+            long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started);
+            return page != null && pageSize.received(page.entries(), millis)
+                    ? source.changes(namespace, cursor, pageSize.keys(), 0)
+                    : page;
+        } catch (IOException e) {
+            pageSize.failed();
+            throw e;
+        }
+    }
 
-private void follow(CopyPosition from, long waitMillis) throws IOException {
+    private void follow(CopyPosition from, long waitMillis) throws IOException {
         long asked = System.currentTimeMillis();
         Page page = fetchChanges(waitMillis);
         if (page == null) {
@@ -339,7 +343,7 @@ private void follow(CopyPosition from, long waitMillis) throws IOException {
         lagging = page.lagging();
         long now = System.currentTimeMillis();
         gatheredMillis += gatheredBytes > 0 ? Math.max(0, now - asked) : 0;
-boolean isWhole = !page.more() && ahead.isEmpty();
+        boolean isWhole = !page.more() && ahead.isEmpty();
         boolean isLate = !page.more() && !ahead.isEmpty() && asked - aheadSince >= tuning.batchTimeoutMillis;
         // An empty response shows that nothing changed until the wait ended.
         long reached = page.entries().isEmpty() ? Math.min(now, asked + waitMillis) : asked;
@@ -423,7 +427,7 @@ boolean isWhole = !page.more() && ahead.isEmpty();
         gathered.clear();
         gatheredBytes = 0;
         gatheredMillis = 0;
-uploaded.clear();
+        uploaded.clear();
     }
 
     /** Atomically writes the pending changes and, if given, the new position. */

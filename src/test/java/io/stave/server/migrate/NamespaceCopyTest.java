@@ -481,19 +481,17 @@ class NamespaceCopyTest {
         assertArrayEquals(value, bytes.toByteArray());
     }
 
-
-@Test
-void progressIsSavedWhileTheCopyIsStillCatchingUp() throws Exception {
-put("a", "1");
-NamespaceCopy copy = copy(server.httpPort(), new Tuning(1, 0, 0));
-complete(copy);
-put("b", "2");
-put("c", "3");
-copy.step(0);
-assertEquals(Map.of("a", "1", "b", "2"), all());
-NamespaceCopy resumed = copy(server.httpPort(), 1);
-complete(resumed);
-assertEquals(1, resumed.copied());
-}
-
+    @Test
+    void progressIsSavedWhileTheCopyIsStillCatchingUp() throws Exception {
+        put("a", "1");
+        NamespaceCopy copy = copy(server.httpPort(), new Tuning(1, 0, 0));
+        complete(copy);
+        put("b", "2");
+        put("c", "3");
+        copy.step(0);
+        assertEquals(Map.of("a", "1", "b", "2"), all());
+        NamespaceCopy resumed = copy(server.httpPort(), 1);
+        complete(resumed);
+        assertEquals(1, resumed.copied());
+    }
 }
