@@ -46,7 +46,7 @@ final class LoadCompletion implements KeydirLoad.Observer {
             store.writeQueue.force();
             orphanedBlobs.forEach(id -> store.snapshots.releaseBlob(0, () -> store.blobs.delete(id)));
         }
-        store.load.unread().forEach(this::verifyHint);
+        store.load.forEachUnread(this::verifyHint);
     }
 
     /** Ordered reads and merges need the hints that the load has skipped. */

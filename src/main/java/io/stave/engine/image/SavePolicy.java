@@ -20,8 +20,8 @@ import java.util.List;
  */
 final class SavePolicy {
 
-    /** A cycle has 1/N as many changes as there are keys, which saves about 180 bytes per change. */
-    private static final int CYCLE_DIVISOR = 6;
+    /** A cycle has 1/N as many changes as there are keys, which saves about 240 bytes per change. */
+    private static final int CYCLE_DIVISOR = 8;
 
     /** This many changes are replayed in about a second, so a smaller store gains nothing from a shorter cycle. */
     private static final long MIN_CYCLE = 8 << 20;

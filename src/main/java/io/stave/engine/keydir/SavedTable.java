@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
-import java.util.Arrays;
 import org.agrona.collections.Int2IntHashMap;
 import org.agrona.collections.Long2LongCounterMap;
 import org.agrona.collections.LongLongConsumer;
@@ -48,19 +47,22 @@ public final class SavedTable {
     private final int blockCount;
     private final TableShape shape;
     private final long watermark;
-    private final int[] knownSegments;
+    private final Int2IntHashMap segmentIndexes;
+    private final boolean[] known;
 
     /**
      * Creates a table that reflects every write up to {@code watermark}, and possibly later ones.
      *
-     * @param knownSegments the sorted handles of the segments that the store had then, and still has
+     * @param segmentIndexes numbers the store's segments by handle, and gives -1 for any other. All tables share it
+     * @param known by that number, whether the store already had the segment when the table was saved
      */
-    public SavedTable(Blocks blocks, TableShape shape, long watermark, int[] knownSegments) {
+    public SavedTable(Blocks blocks, TableShape shape, long watermark, Int2IntHashMap segmentIndexes, boolean[] known) {
         this.blocks = blocks;
         this.blockCount = blockCount(shape);
         this.shape = shape;
         this.watermark = watermark;
-        this.knownSegments = knownSegments;
+        this.segmentIndexes = segmentIndexes;
+        this.known = known;
     }
 
     public static int blockCount(TableShape shape) {
@@ -77,7 +79,12 @@ public final class SavedTable {
     }
 
     private boolean knows(int segment) {
-        return Arrays.binarySearch(knownSegments, segment) >= 0;
+        return knownIndex(segment) != UNKNOWN;
+    }
+
+    private int knownIndex(int segment) {
+        int index = segmentIndexes.get(segment);
+        return index >= 0 && known[index] ? index : UNKNOWN;
     }
 
     private boolean isAboveWatermark(long order) {
@@ -145,8 +152,7 @@ public final class SavedTable {
 
         private final SlotTable replayed;
         private final SlotTable target;
-        private final Int2IntHashMap indexes = new Int2IntHashMap(16 * knownSegments.length, 0.5f, UNKNOWN);
-        private final long[] savedBytes = new long[knownSegments.length];
+        private final long[] savedBytes = new long[known.length];
         private final Long2LongCounterMap corrections = new Long2LongCounterMap(0);
 
         // The next replayed record.
@@ -160,9 +166,6 @@ public final class SavedTable {
         Restoration(SlotTable replayed, SlotTable target) {
             this.replayed = replayed;
             this.target = target;
-            for (int i = 0; i < knownSegments.length; i++) {
-                indexes.put(knownSegments[i], i);
-            }
         }
 
         /** Fills the target, and returns false if it was too small. */
@@ -197,7 +200,7 @@ public final class SavedTable {
             if (isAboveWatermark(order)) {
                 return; // takeReplayed decides
             }
-            int index = indexes.get(segment);
+            int index = knownIndex(segment);
             if (index != UNKNOWN) {
                 savedBytes[index] += Location.length(packed);
                 append(high, low, segment, packed);
@@ -239,9 +242,7 @@ public final class SavedTable {
 
         /** Reports by how much the live bytes of each segment differ from those of its replayed records. */
         void reportLiveBytes(LongLongConsumer bySegment) {
-            for (int i = 0; i < knownSegments.length; i++) {
-                bySegment.accept(knownSegments[i], savedBytes[i]);
-            }
+            segmentIndexes.forEachInt((segment, index) -> bySegment.accept(segment, savedBytes[index]));
             corrections.forEach(bySegment);
         }
     }

@@ -7,6 +7,7 @@ import io.stave.engine.common.Scheduler;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,7 @@ final class BackgroundLoad {
 
     private volatile boolean complete;
     private volatile boolean cancelled;
+    private volatile boolean urgent;
 
     // Guarded by this.
     private @Nullable StaveException failure;
@@ -96,6 +98,32 @@ final class BackgroundLoad {
     /** Wakes the callers of {@link #awaitUntil}. */
     synchronized void progressed() {
         notifyAll();
+    }
+
+    /** Records that a caller is waiting for the load, and not just background work. */
+    void hurry() {
+        if (!urgent) {
+            urgent = true;
+            progressed();
+        }
+    }
+
+    boolean isUrgent() {
+        return urgent && !complete;
+    }
+
+    /** Leaves the processor to the application, until the load becomes urgent or is cancelled. */
+    synchronized void pause(long nanos) {
+        long deadline = System.nanoTime() + nanos;
+        try {
+            for (long left = nanos;
+                    left > 0 && scheduler != null && !isUrgent() && !cancelled;
+                    left = deadline - System.nanoTime()) {
+                TimeUnit.NANOSECONDS.timedWait(this, left);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     boolean isComplete() {

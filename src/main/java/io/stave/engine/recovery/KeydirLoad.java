@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -54,6 +55,15 @@ public final class KeydirLoad {
 
     /** Caps the initial size of a keydir that is loaded in one pass, since most records may be dead. */
     private static final long MAX_EXPECTED_KEYS = 1 << 20;
+
+    /**
+     * On a few processors, a long copy would starve the JIT compiler, which gains more in the first seconds: lookups in
+     * the image are almost as fast as in memory, but interpreted ones are not.
+     */
+    private static final long WARM_UP_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private static final int FEW_PROCESSORS = 3;
+    private static final long LONG_COPY_KEYS = 4_000_000;
 
     private final KeydirImage image;
     private final KeyHash hash;
@@ -223,9 +233,15 @@ public final class KeydirLoad {
         return loader.takeWithoutHint();
     }
 
-    /** The segments whose hint file the load did not need, and so has not verified. */
-    public List<ListedSegment> unread() {
-        return sealed.stream().filter(segment -> !loader.hasRead(segment)).toList();
+    /** Visits the segments whose hint file the load did not need, using a fifth of the thread's time. */
+    public void forEachUnread(Consumer<ListedSegment> visitor) {
+        for (ListedSegment segment : sealed) {
+            if (!loader.hasRead(segment)) {
+                long started = System.nanoTime();
+                visitor.accept(segment);
+                background.pause(4 * (System.nanoTime() - started));
+            }
+        }
     }
 
     /** Callbacks of a deferred load, invoked on the loading thread. */
@@ -249,6 +265,9 @@ public final class KeydirLoad {
         }
         background.start(
                 () -> {
+                    if (settings.threads() <= FEW_PROCESSORS && keydir().count() >= LONG_COPY_KEYS) {
+                        background.pause(WARM_UP_NANOS);
+                    }
                     boolean unused = finishStripes(CompactKeydir.stripes());
                     finish();
                     observer.filled();
@@ -281,6 +300,12 @@ public final class KeydirLoad {
      * @throws io.stave.StaveException if the load failed, or the store was closed first
      */
     public void await() {
+        background.hurry();
+        background.await();
+    }
+
+    /** Like {@link #await}, but does not give the load priority over requests. */
+    public void awaitInBackground() {
         background.await();
     }
 

@@ -133,8 +133,16 @@ final class StripeLoader {
 
     /** Copies the saved tables of these stripes into memory, and rebuilds those that are damaged. */
     void finish(List<Integer> stripes) throws IOException {
-        // One processor is left to the application, which is being served meanwhile.
-        Parallel.forEach(SegmentLoader.THREAD, stripes, Math.max(1, settings.threads() - 1), this::restore);
+        int step = 8 * settings.threads();
+        for (int from = 0; from < stripes.size(); from += step) {
+            // Half of the processors are left to the application, unless it is waiting.
+            int threads = background.isUrgent() ? settings.threads() : Math.max(1, settings.threads() / 2);
+            Parallel.forEach(
+                    SegmentLoader.THREAD,
+                    stripes.subList(from, Math.min(stripes.size(), from + step)),
+                    threads,
+                    this::restore);
+        }
 
         List<Integer> damaged =
                 stripes.stream().filter(stripe -> !image.isUsable(stripe)).toList();
@@ -169,6 +177,7 @@ final class StripeLoader {
         if (settings.engine().inline()) {
             background.runStep(() -> finish(List.of(stripe)));
         } else {
+            background.hurry();
             background.awaitUntil(filler.stripe(stripe)::isFinished);
         }
     }

@@ -13,13 +13,13 @@ import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.SavedTable;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
+import org.agrona.collections.Int2IntHashMap;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -85,10 +85,11 @@ public final class KeydirImage {
 
     /** Decides which tables are usable. {@code segments} must include the surviving parts of the unsealed ones. */
     public void validate(Manifest manifest, KeyHash hash, List<ListedSegment> segments) {
-        Long2ObjectHashMap<ListedSegment> byId = new Long2ObjectHashMap<>();
+        // Sparse, because it is consulted for every slot.
+        Int2IntHashMap indexes = new Int2IntHashMap(8 * segments.size(), 0.5f, -1);
         long lastSequence = manifest.history().last();
         for (ListedSegment segment : segments) {
-            byId.put(segment.id(), segment);
+            indexes.put((int) segment.id(), indexes.size());
             lastSequence = Math.max(lastSequence, segment.maxSequence());
         }
         for (int i = 0; i < mappings.length; i++) {
@@ -104,7 +105,11 @@ public final class KeydirImage {
                 require(header.lastSequence() <= lastSequence, "it is newer than the log");
                 checkAncestry(header, manifest);
                 tables[i] = new SavedTable(
-                        content.blocks(), header.shape(), header.watermark(), knownSegments(header, byId));
+                        content.blocks(),
+                        header.shape(),
+                        header.watermark(),
+                        indexes,
+                        knownSegments(header, indexes, segments));
                 lastSequences[i] = header.lastSequence();
             } catch (IOException e) {
                 reject(i, String.valueOf(e.getMessage()));
@@ -124,16 +129,17 @@ public final class KeydirImage {
                 "the store was repaired since");
     }
 
-    /** Returns the sorted handles of the table's segments that the store still has, and collects their statistics. */
-    private int[] knownSegments(TableHeader header, Long2ObjectHashMap<ListedSegment> current) throws IOException {
-        int[] handles = new int[header.segments().size()];
-        int count = 0;
+    /** Returns which of the current segments a table knows, and collects their statistics. */
+    private boolean[] knownSegments(TableHeader header, Int2IntHashMap indexes, List<ListedSegment> current)
+            throws IOException {
+        boolean[] known = new boolean[current.size()];
         for (SegmentEntry entry : header.segments()) {
-            ListedSegment segment = current.get(entry.id());
-            if (segment == null) {
+            int index = indexes.get((int) entry.id());
+            if (index < 0) {
                 continue;
             }
-            handles[count++] = (int) entry.id();
+            known[index] = true;
+            ListedSegment segment = current.get(index);
             if (entry.sealed() && segment.isSealed()) {
                 require(entry.digest() == segment.digest(), "one of its segments was replaced");
                 SegmentEntry other = sealedSegments.get(entry.id());
@@ -142,8 +148,7 @@ public final class KeydirImage {
                 }
             }
         }
-        Arrays.sort(handles, 0, count);
-        return Arrays.copyOf(handles, count);
+        return known;
     }
 
     private static void require(boolean condition, String problem) throws IOException {

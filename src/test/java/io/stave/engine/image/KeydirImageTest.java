@@ -1,0 +1,319 @@
+package io.stave.engine.image;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Durability;
+import io.stave.MergePolicy;
+import io.stave.Options;
+import io.stave.ReadOnlyStave;
+import io.stave.RecoveryReport;
+import io.stave.Stave;
+import io.stave.StaveReader;
+import io.stave.StoreFullException;
+import io.stave.engine.Engine;
+import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.StoreInternals;
+import io.stave.engine.common.EngineSettings;
+import io.stave.engine.format.image.KeydirImage;
+import io.stave.engine.format.image.TableFile;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.RealDirectory;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.keydir.CompactKeydir;
+import io.stave.engine.model.SimulatedProcess;
+import io.stave.engine.support.GateDirectory;
+import io.stave.engine.support.GateDirectory.FileOp;
+import io.stave.engine.support.QuietLog;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Whatever has happened to a store since its keydir image was saved, the image changes no contents (I17). */
+@ExtendWith(QuietLog.class)
+class KeydirImageTest {
+
+    private static final int KEYS = 60;
+    private static final Options OPTIONS =
+            Options.defaults().segmentLength(4096).durability(Durability.OS).mergePolicy(MergePolicy.manual());
+
+    private SimulatedDirectory disk = new SimulatedDirectory();
+
+    @Test
+    void openReadsOnlyTheHintsAfterTheImage() {
+        run(store -> fill(store, 1));
+        run(store -> {
+            StoreInternals.saveImage(store);
+            store.delete(key(0));
+        });
+        assertEquals(1, assertSameAsHints().segmentsFromHints());
+    }
+
+    @Test
+    void keyStaysDeletedAfterAMergeDropsItsTombstone() {
+        run(store -> {
+            fill(store, 1);
+            StoreInternals.saveImage(store);
+            store.delete(key(0));
+            assertEquals(1, store.merge().tombstonesDropped());
+        });
+        assertTrue(assertSameAsHints().keydirRestored());
+        run(store -> assertNull(store.get(key(0))));
+    }
+
+    /**
+     * The outputs then hold stale copies, which are below the watermark and in segments that the image does not know.
+     */
+    @ParameterizedTest
+    @ValueSource(strings = {"before the commit", "before repointing"})
+    void imageSavedDuringAMergeResurrectsNothing(String moment) {
+        GateDirectory gate = new GateDirectory(disk);
+        AtomicBoolean saved = new AtomicBoolean();
+        try (Stave store = Engine.open(gate, OPTIONS, true)) {
+            fill(store, 1);
+            store.put(key(0), new byte[1]);
+            AtomicBoolean copied = new AtomicBoolean();
+            gate.rule((operation, name, position, length) -> {
+                boolean mapsOutput = operation == FileOp.MAP && GateDirectory.segment(name);
+                boolean readsHint = copied.get() && operation == FileOp.OPEN && name.endsWith(".hint");
+                copied.compareAndSet(false, mapsOutput);
+                if ((moment.endsWith("commit") ? mapsOutput : readsHint) && !saved.getAndSet(true)) {
+                    store.delete(key(1));
+                    store.put(key(2), new byte[2]);
+                    StoreInternals.saveImage(store);
+                }
+            });
+            store.merge(List.of(1L));
+        }
+        assertTrue(saved.get());
+        assertTrue(assertSameAsHints().keydirRestored());
+    }
+
+    @Test
+    void powerLossKeepsTheUnsyncedWritesThatAnImageReflects() throws IOException {
+        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+            store.put(key(0), new byte[1]);
+            StoreInternals.saveImage(store);
+            disk.forceNames();
+            disk = disk.afterCrash(CrashState.syncedOnly());
+        }
+        assertTrue(assertSameAsHints().keydirRestored());
+    }
+
+    @Test
+    void readerUsesTheImageOfARunningWriter() {
+        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, true)) {
+            fill(store, 1);
+            StoreInternals.saveImage(store);
+            try (ReadOnlyStave reader =
+                    ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, EngineSettings.INLINE)) {
+                assertEquals(contents(store), contents(reader));
+                assertTrue(reader.recoveryReport().keydirRestored());
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void imageIsRejectedAfterARollback(boolean diverged) throws IOException {
+        AtomicReference<SimulatedDirectory> backup = new AtomicReference<>();
+        run(store -> {
+            fill(store, 1);
+            backup.set(copy());
+            store.delete(key(0));
+            StoreInternals.saveImage(store);
+        });
+        SimulatedDirectory newer = copy();
+        disk = backup.get();
+        if (diverged) {
+            run(store -> store.put(key(1), new byte[7]));
+        }
+        takeImageOf(newer);
+        assertRejected(diverged ? "history" : "newer than the log");
+        run(store -> {});
+        assertEquals(List.of(), KeydirImage.files(copy()));
+    }
+
+    @Test
+    void imageOfAnotherStoreIsRejected() throws IOException {
+        run(KeydirImageTest::fillAndSave);
+        SimulatedDirectory other = copy();
+        disk = new SimulatedDirectory();
+        run(store -> fill(store, 2));
+        takeImageOf(other);
+        assertRejected("secret");
+    }
+
+    @Test
+    void imageIsRejectedAfterARepairByAnEarlierRelease() throws IOException {
+        run(KeydirImageTest::fillAndSave);
+        disk = copy();
+        ManifestFile.install(disk, ManifestFile.read(disk).next().withRetention(null));
+        assertRejected("repaired");
+    }
+
+    @Test
+    void checkpointRejectsALaterImageOfItsSource() throws IOException {
+        SimulatedDirectory checkpoint = new SimulatedDirectory();
+        run(store -> {
+            fillAndSave(store);
+            StoreInternals.checkpoint(store, checkpoint);
+            store.delete(key(0));
+            StoreInternals.saveImage(store);
+        });
+        SimulatedDirectory source = copy();
+        disk = checkpoint;
+        assertTrue(assertSameAsHints().keydirRestored());
+        takeImageOf(source);
+        assertRejected("history");
+    }
+
+    @Test
+    void checkpointsAndRestoresCarryTheImage(@TempDir Path root) {
+        List<String> expected;
+        try (Stave store = Engine.open(openDirectory(root.resolve("store")), OPTIONS, true)) {
+            fill(store, 1);
+            StoreInternals.saveTables(store, table -> table < 8);
+            store.checkpoint(root.resolve("checkpoint"));
+            store.delete(key(0));
+            store.merge();
+            StoreInternals.saveTables(store, table -> table < 4);
+            store.checkpoint(root.resolve("checkpoint"));
+            expected = contents(store);
+        }
+        Stave.restore(root.resolve("checkpoint"), root.resolve("restored"));
+        Stave.restore(root.resolve("store"), root.resolve("copied"));
+        for (String name : List.of("checkpoint", "restored", "copied", "checkpoint", "restored", "copied")) {
+            try (Stave copy = Engine.open(openDirectory(root.resolve(name)), OPTIONS, true)) {
+                assertEquals(expected, contents(copy), name);
+                assertTrue(copy.recoveryReport().keydirRestored(), name);
+                assertNull(copy.recoveryReport().keydirRejected(), name);
+                copy.put(key(KEYS), new byte[1]);
+            }
+        }
+    }
+
+    @Test
+    void idleStoreCatchesUpOnceAndSmallStoreHasNoImage() throws IOException {
+        try (Stave store = Engine.open(disk, OPTIONS, EngineSettings.INLINE.withImageKeys(KEYS))) {
+            ImageSaver saver = StoreInternals.imageSaver(store);
+            store.put(key(0), new byte[1]);
+            saver.tick();
+            assertEquals(List.of(), KeydirImage.files(disk));
+            fill(store, 1);
+            saver.tick();
+            assertEquals(CompactKeydir.stripes(), KeydirImage.files(disk).size());
+
+            byte[] before = disk.content(TableFile.name(255));
+            fill(store, 2);
+            saver.tick();
+            saver.tick();
+            assertFalse(Arrays.equals(before, disk.content(TableFile.name(255))));
+            int operations = disk.operations();
+            saver.tick();
+            assertEquals(operations, disk.operations());
+
+            IntStream.range(1, KEYS).forEach(i -> store.delete(key(i)));
+            saver.tick();
+            assertEquals(List.of(), KeydirImage.files(disk));
+        }
+    }
+
+    @Test
+    void imageGivesUpItsDiskSpaceBeforeAPutIsRejected() throws IOException {
+        disk.capacity(4 << 20);
+        try (Stave store =
+                Engine.open(disk, OPTIONS.segmentLength(64 << 10), EngineSettings.INLINE.withImageKeys(KEYS))) {
+            fillAndSave(store);
+            assertThrows(StoreFullException.class, () -> IntStream.range(0, 1000)
+                    .forEach(i -> store.put(key(i), new byte[10_000])));
+            assertEquals(List.of(), KeydirImage.files(disk));
+            StoreInternals.imageSaver(store).catchUp();
+            assertEquals(List.of(), KeydirImage.files(disk));
+        }
+    }
+
+    private static StoreDirectory openDirectory(Path path) {
+        try {
+            return RealDirectory.create(path);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private SimulatedDirectory copy() {
+        return disk.afterCrash(CrashState.everything());
+    }
+
+    private void run(Consumer<Stave> steps) {
+        disk = copy();
+        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+            steps.accept(store);
+        }
+        assertEquals(List.of(), disk.leaks());
+    }
+
+    private void takeImageOf(SimulatedDirectory other) throws IOException {
+        disk = copy();
+        for (String name : KeydirImage.files(other)) {
+            disk.damage(name, other.content(name));
+        }
+    }
+
+    private void assertRejected(String reason) {
+        RecoveryReport report = assertSameAsHints();
+        assertFalse(report.keydirRestored());
+        assertTrue(report.keydirRejected().contains(reason), report::keydirRejected);
+    }
+
+    /** Compares an open with the image, before and after it is copied into memory, with one from hints alone. */
+    private RecoveryReport assertSameAsHints() {
+        SimulatedDirectory plain = copy();
+        assertTrue(assertDoesNotThrow(() -> KeydirImage.delete(plain)));
+        try (Stave expected = Engine.open(plain, OPTIONS, true);
+                Stave actual = Engine.open(copy(), OPTIONS, true)) {
+            assertEquals(contents(expected), contents(actual));
+            assertEquals(expected.stats().segments(), actual.stats().segments());
+            assertEquals(contents(expected), contents(actual));
+            return actual.recoveryReport();
+        }
+    }
+
+    private static List<String> contents(StaveReader store) {
+        return IntStream.range(0, KEYS)
+                .mapToObj(i -> store.getEntry(key(i)))
+                .map(entry -> entry == null ? "absent" : entry.version() + "/" + entry.value().length)
+                .toList();
+    }
+
+    private static void fillAndSave(Stave store) {
+        fill(store, 1);
+        StoreInternals.saveImage(store);
+    }
+
+    private static void fill(Stave store, int generation) {
+        IntStream.range(0, KEYS).forEach(i -> store.put(key(i), new byte[200 + generation]));
+    }
+
+    private static byte[] key(int number) {
+        return ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
+    }
+}
