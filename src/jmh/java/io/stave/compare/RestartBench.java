@@ -23,10 +23,15 @@ final class RestartBench {
     private static final List<Row> ROWS = List.of(
             new Row("cleanGet", "first get after a clean close"),
             new Row("cleanPut", "first durable put after a clean close"),
-            new Row("killedGet", "first get after SIGKILL"),
+            new Row("cleanEarlyGets", "gets per second in the first 2 s"),
+            new Row("cleanLateGets", "gets per second from 3 to 5 s"),
+            new Row("killedGet", "first get after SIGKILL during overwrites"),
             new Row("killedPut", "first durable put after SIGKILL"),
+            new Row("killedEarlyGets", "gets per second in the next 2 s"),
+            new Row("killedLateGets", "gets per second from 3 to 5 s"),
             new Row("coldGet", "first get, cold page cache"),
-            new Row("earlyGets", "gets per second in the first 2 s"),
+            new Row("coldEarlyGets", "gets per second in the next 2 s"),
+            new Row("coldLateGets", "gets per second from 3 to 5 s"),
             new Row("fullSpeed", "index loaded, without traffic"),
             new Row("steadyGets", "gets per second then"),
             new Row("load", "load in batches"),
@@ -64,8 +69,9 @@ final class RestartBench {
         Files.createDirectories(directory);
         try {
             runChild("load");
+            runChild("settle");
             Directories.sync(directory);
-            for (String[] steps : new String[][] {{"clean", "read", "idle"}, {"overwrite", "killed"}, {"cold"}}) {
+            for (String[] steps : new String[][] {{"clean", "read", "idle"}, {"cold"}, {"overwrite", "killed"}}) {
                 for (int round = 0; round < rounds; round++) {
                     for (String step : steps) {
                         step(step);

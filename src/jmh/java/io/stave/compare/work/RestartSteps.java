@@ -7,6 +7,7 @@ import io.stave.compare.peer.Settings;
 import io.stave.compare.peer.Store;
 import io.stave.compare.peer.WriteMethod;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.SplittableRandom;
@@ -27,7 +28,13 @@ public final class RestartSteps {
     private static final int VALUE_BYTES = 20;
     private static final long OLDEST = 1;
     private static final long READ_NANOS = TimeUnit.SECONDS.toNanos(2);
-    private static final long WRITE_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long LATE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long QUIET_MILLIS = 3000;
+
+    /**
+     * The writer is killed after overwriting 1/N of the keys, by when Stave's keydir image trails as far as it will.
+     */
+    private static final int OVERWRITE_DIVISOR = 8;
 
     private final Peer peer;
     private final long count;
@@ -50,6 +57,7 @@ public final class RestartSteps {
         RestartSteps steps = new RestartSteps(Peers.named(args[1]), Long.parseLong(args[2]), Path.of(args[3]));
         switch (args[0]) {
             case "load" -> steps.load();
+            case "settle" -> steps.settle();
             case "read" -> steps.read();
             case "idle" -> steps.idle();
             case "clean", "cold" -> steps.firstCalls(args[0], false);
@@ -88,23 +96,37 @@ public final class RestartSteps {
         close(store, "closeAfterLoad");
     }
 
-    /** Reads the oldest key, which takes Stave longest while its keydir is loading. */
+    /** Leaves the store open until it has stopped changing its files. */
+    private void settle() throws Exception {
+        try (Store store = open(Mode.UNFORCED, false)) {
+            awaitFullSpeed(store);
+            FileTime before;
+            do {
+                before = Files.getLastModifiedTime(directory);
+                Thread.sleep(QUIET_MILLIS);
+            } while (!before.equals(Files.getLastModifiedTime(directory)));
+        }
+    }
+
     private void firstCalls(String step, boolean crashed) throws Exception {
         long start = System.nanoTime();
         try (Store store = open(Mode.FORCED, crashed)) {
             get(store, OLDEST);
             long got = System.nanoTime();
-            select(count - 1); // the oldest key must stay where the load has put it
+            select(count - 1);
             store.put(key, value);
             seconds(step + "Put", start);
             System.out.println(step + "Get=" + (got - start) / 1e9);
+            if (!step.equals("clean")) {
+                rates(store, step);
+            }
         }
     }
 
     private void read() throws Exception {
         Store store = open(Mode.UNFORCED, false);
         get(store, OLDEST);
-        rate(store, "earlyGets");
+        rates(store, "clean");
         close(store, "closeAfterRead");
     }
 
@@ -113,7 +135,8 @@ public final class RestartSteps {
         try (Store store = open(Mode.UNFORCED, false)) {
             awaitFullSpeed(store);
             seconds("fullSpeed", start);
-            rate(store, "steadyGets");
+            rate(store, READ_NANOS); // for the JIT compiler
+            System.out.println("steadyGets=" + rate(store, READ_NANOS));
         }
     }
 
@@ -126,26 +149,28 @@ public final class RestartSteps {
         Store store = open(Mode.UNFORCED, false);
         awaitFullSpeed(store);
         Store.Bulk bulk = store.bulk(WriteMethod.BATCH, false);
-        long start = System.nanoTime();
-        boolean announced = false;
-        while (true) {
-            // The oldest key stays where the load has put it.
-            select(OLDEST + 1 + random.nextLong(count - OLDEST - 1));
+        for (long written = 0; ; written++) {
+            select(random.nextLong(count));
             bulk.put(key, value);
-            if (!announced && System.nanoTime() - start > WRITE_NANOS) {
-                announced = true;
+            if (written == count / OVERWRITE_DIVISOR) {
                 System.out.println(KILL_ME);
             }
         }
     }
 
-    private void rate(Store store, String name) throws Exception {
+    private void rates(Store store, String step) throws Exception {
+        System.out.println(step + "EarlyGets=" + rate(store, READ_NANOS));
+        rate(store, LATE_NANOS - 2 * READ_NANOS);
+        System.out.println(step + "LateGets=" + rate(store, READ_NANOS));
+    }
+
+    private double rate(Store store, long nanos) throws Exception {
         long start = System.nanoTime();
         long gets = 0;
-        for (; gets % 64 != 0 || System.nanoTime() - start < READ_NANOS; gets++) {
+        for (; gets % 64 != 0 || System.nanoTime() - start < nanos; gets++) {
             get(store, random.nextLong(count));
         }
-        System.out.println(name + "=" + gets * 1e9 / (System.nanoTime() - start));
+        return gets * 1e9 / (System.nanoTime() - start);
     }
 
     private static void close(Store store, String name) throws Exception {
