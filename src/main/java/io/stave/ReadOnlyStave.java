@@ -40,14 +40,12 @@ public interface ReadOnlyStave extends StaveReader {
 
     /**
      * Advances to the latest durable state. On return, every write that the writer had marked as fsynced before the
-     * call is visible. If nothing has changed, this only checks two files; if the writer has only appended, it reads
-     * just the new records. If a merge has replaced segments, or so much is new that reloading is cheaper, the keydir
-     * is rebuilt, which takes as long as an open and temporarily needs memory for two keydirs.
+     * call is visible. If nothing has changed, this only checks two files. Otherwise it reads the new records and the keys that merges have moved. After a repair or a rollback, or if over a quarter of a large store's keys have changed or moved, the keydir is rebuilt, which takes as long as an open and temporarily needs memory for two keydirs.
      *
      * <p>If this method throws, the reader keeps its previous state and can be refreshed again. Concurrent refreshes
      * run one at a time.
      *
-     * @return true if there were new writes or the keydir was rebuilt; false if nothing has changed
+     * @return true if there were new writes or merges, or the keydir was rebuilt; false if nothing has changed
      * @throws CorruptionException if fsynced data is corrupt or missing, or the directory now holds a different store
      * @throws FormatVersionException if a newer release of Stave has since written to the store
      * @throws StoreIOException if a file cannot be read, memory cannot be allocated, or merges kept replacing segments

@@ -1,5 +1,10 @@
 package io.stave.engine.readonly;
 
+import io.stave.engine.segments.LiveSegments;
+import io.stave.engine.format.compression.Dictionary;
+import io.stave.engine.format.manifest.RetentionState;
+import io.stave.engine.segments.StoreFiles;
+
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.RecordCursor;
@@ -24,49 +29,46 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Advances a {@link ReadView} by replaying only the new part of the log. This applies when the writer has only
- * appended: all of the view's segments still exist, and new ones continue the log without a gap.
+ * Advances a {@link ReadView} by reading only what is new: the rest of the log, and the outputs of merges. This applies if the store descends from the state that the view shows.
  *
  * <p>{@link #plan} only reads. {@link #apply} then publishes all changes atomically.
  */
 final class IncrementalRefresh {
 
-    /** Beyond this many changes, a full refresh is faster and the overlay would exceed 13 MB of heap. */
-    private static final int MAX_CHANGES = 1 << 18;
+    
 
     private final StoreDirectory directory;
     private final KeyHash hash;
     private final LogTailer log;
-    private final ReadView view;
+    private final ReadPath reads;
+private final ReadView view;
     private final Manifest manifest;
     private final Map<Long, ListedSegment> listed;
 
     private final List<Step> steps = new ArrayList<>();
     private final List<UnsealedSegment> unsealedSegments = new ArrayList<>();
-    private final RefreshOverlay overlay = new RefreshOverlay();
-    private final Fingerprint fingerprint = new Fingerprint();
+    private final RefreshOverlay overlay;
 
-    /** Aborts the replay when there are too many changes. */
-    private static final class TooManyChanges extends IOException {
-        private static final long serialVersionUID = 1L;
-    }
+/** The sealed segments that the view has no part of. */
+private final List<Segment> added = new ArrayList<>();
+
+/** The view's segments that are no longer listed. */
+private final List<Segment> gone;
 
     /** A segment whose visible part grows to {@code end}, read through {@code mapping}. */
-    private record Step(
-            UnsealedSegment unsealedSegment,
-            Mapping mapping,
-            long end,
-            long firstSequence,
-            long lastSequence,
-            long tombstoneBytes) {}
+    private record Tail(UnsealedSegment segment, Mapping mapping, long end) {}
 
-    IncrementalRefresh(StoreDirectory directory, KeyHash hash, LogTailer log, ReadView view, Manifest manifest) {
+/** A tail that has been read. */
+private record Step(Tail tail, long firstSequence, long lastSequence, long tombstoneBytes) {}
+
+    IncrementalRefresh(StoreDirectory directory, KeyHash hash, LogTailer log, ReadPath reads, ReadView view, Manifest manifest) {
         this.directory = directory;
         this.hash = hash;
-        this.log = log;
+        this.log = log; this.reads = reads;
         this.view = view;
         this.manifest = manifest;
-        this.listed = byId(manifest);
+        this.listed = byId(manifest); this.overlay = new RefreshOverlay(view.memory());
+this.gone = view.listed().stream().filter(segment -> !listed.containsKey(segment.id())).toList();
     }
 
     private static Map<Long, ListedSegment> byId(Manifest manifest) {
@@ -88,25 +90,52 @@ final class IncrementalRefresh {
      * @throws io.stave.CorruptionException if synced data is corrupt
      */
     boolean plan(MappedSegments mappedSegments) throws IOException {
-        unsealedSegments.addAll(view.unsealed());
-        if (manifestChanged() && (!allStillListed() || !findNewSegments())) {
-            return false;
-        }
-        List<UnsealedSegment> unsealed = unsealed();
-        long[] ends = log.ends(unsealed, manifest, false);
-        for (UnsealedSegment unsealedSegment : unsealedSegments) {
-            ListedSegment entry = entry(unsealedSegment);
-            long end = entry.isSealed() ? entry.length() : ends[unsealed.indexOf(unsealedSegment)];
-            if (end > unsealedSegment.shown()
-                    && !read(
-                            unsealedSegment,
-                            entry.isSealed() ? mappedSegments.pin(entry) : mappedSegments.pin(unsealedSegment, end),
-                            end)) {
-                return false;
-            }
-        }
-        return true;
-    }
+        if (manifestChanged() && !descendsFromView()) {
+return false;
+}
+List<Tail> tails = pin(mappedSegments);
+if (!gone.isEmpty()) {
+view.load().await(); // it counts their live bytes, and may read their mappings
+}
+boolean planned = false;
+try {
+ChangeCollector changes = new ChangeCollector(hash, reads, view, gone, overlay);
+for (Segment segment : added) {
+segment.addTombstone(changes.addAll(segment));
+}
+for (Tail tail : tails) {
+steps.add(replay(tail, changes));
+}
+planned = changes.deleteDropped();
+return planned;
+} catch (ChangeCollector.TooManyChanges e) {
+return false;
+} finally {
+if (!planned) {
+overlay.release();
+}
+}
+}
+
+/** Maps all new data before any is read, so that later merges cannot interfere. */
+private List<Tail> pin(MappedSegments mappedSegments) throws IOException {
+if (manifestChanged()) {
+findSegments(mappedSegments);
+} else {
+unsealedSegments.addAll(view.unsealed());
+}
+List<UnsealedSegment> unsealed = unsealed();
+long[] ends = log.ends(unsealed, manifest, false);
+List<Tail> tails = new ArrayList<>();
+for (UnsealedSegment segment : unsealedSegments) {
+ListedSegment entry = entry(segment);
+long end = entry.isSealed() ? entry.length() : ends[unsealed.indexOf(segment)];
+if (end > segment.shown()) {
+tails.add(new Tail(segment, entry.isSealed() ? mappedSegments.pin(entry) : mappedSegments.pin(segment, end), end));
+}
+}
+return tails;
+}
 
     private List<UnsealedSegment> unsealed() {
         return unsealedSegments.stream()
@@ -118,122 +147,136 @@ final class IncrementalRefresh {
         return Objects.requireNonNull(listed.get(unsealedSegment.id()));
     }
 
-    /**
-     * Whether no merge has replaced any of the view's segments: all are still listed, and the sealed ones are
-     * unchanged.
-     */
-    private boolean allStillListed() {
-        for (ListedSegment known : view.manifest().segments()) {
-            ListedSegment now = listed.get(known.id());
-            if (now == null || (known.isSealed() && (!now.isSealed() || now.digest() != known.digest()))) {
-                return false;
-            }
-        }
-        return true;
-    }
+    /** Whether only writes, merges and restarts lead from the view to the new MANIFEST, and no repair or rollback. */
+private boolean descendsFromView() throws IOException {
+Manifest before = view.manifest();
+if (manifest.generation() < before.generation()
+|| !manifest.secret().equals(before.secret())
+|| manifest.history().idAt(view.version()) != before.history().idAt(view.version())
+|| !view.listed().stream().allMatch(this::isKeptOrMerged)) {
+return false;
+}
+RetentionState retention = manifest.retention();
+if (retention == null) {
+// Written by a repair, or by a release that does not record what its merges drop.
+return gone.isEmpty() && manifest.segments().stream().noneMatch(this::isNewAndSealed);
+}
+// The first open after a repair restarts retention at the current sequence.
+boolean restarted = manifest.history().idAt(Long.MAX_VALUE) != before.history().idAt(Long.MAX_VALUE);
+return !(restarted && retention.from() >= view.version() && directory.exists(StoreFiles.QUARANTINE));
+}
 
-    /** Finds the new segments. Returns false if one of them does not continue a listed segment. */
-    private boolean findNewSegments() throws IOException {
-        Set<Long> known = byId(view.manifest()).keySet();
-        for (ListedSegment entry : manifest.segments()) {
-            if (known.contains(entry.id())) {
-                continue;
-            }
-            try (ReadableFile file = directory.open(SegmentNames.segment(entry.id()))) {
-                SegmentHeader header = SegmentHeader.read(file, entry.storeId(), entry.id());
-                // Merge outputs and a new writer's first segment have no predecessor.
-                if (!listed.containsKey(header.predecessorId())) {
-                    return false;
-                }
-                unsealedSegments.add(new UnsealedSegment(header));
-            }
-        }
-        return true;
-    }
+private boolean isKeptOrMerged(Segment segment) {
+ListedSegment now = listed.get(segment.id());
+if (now == null) {
+return segment.maxSequence() <= manifest.history().last();
+}
+return segment.state() == Segment.State.SEALED
+? now.isSealed() && now.digest() == segment.digest()
+: !now.isSealed() || now.length() >= segment.length();
+}
 
-    /** Reads up to {@code end}. Returns false if there are too many changes. */
-    private boolean read(UnsealedSegment unsealedSegment, Mapping mapping, long end) throws IOException {
-        long[] tombstoneBytes = new long[1];
-        ScanResult result;
-        try {
-            result = log.replay(
-                    unsealedSegment,
-                    mapping,
-                    end,
-                    record -> tombstoneBytes[0] += addToOverlay(unsealedSegment, record));
-        } catch (TooManyChanges e) {
-            return false;
-        }
-        long last = Math.max(unsealedSegment.lastPublished(), result.maxSequence());
-        steps.add(new Step(unsealedSegment, mapping, end, result.minSequence(), last, tombstoneBytes[0]));
-        return true;
-    }
+private boolean isNewAndSealed(ListedSegment entry) {
+return entry.isSealed() && view.segments().unreplaced((int) entry.id()) == null;
+}
 
-    /** Adds a record to the overlay. Returns its length if it is a tombstone, and otherwise 0. */
-    private int addToOverlay(UnsealedSegment unsealedSegment, RecordCursor record) throws TooManyChanges {
-        if (overlay.count() >= MAX_CHANGES) {
-            throw new TooManyChanges();
-        }
-        hash.hash(record.buffer(), record.keyPosition(), record.keyLength(), fingerprint);
-        if (record.tombstone()) {
-            overlay.delete(fingerprint.high, fingerprint.low);
-            return record.length();
-        }
-        int flags = RecordLoader.locationFlags(record.kind(), record.hasExpiry());
-        int handle = (int) unsealedSegment.id();
-        overlay.put(fingerprint.high, fingerprint.low, handle, (int) record.offset(), record.length(), flags);
-        return 0;
-    }
+private void findSegments(MappedSegments mappedSegments) throws IOException {
+if (manifest.hasCompressedSegments()) {
+Dictionary.requireLibrary(directory.path() + " has compressed segments");
+}
+Map<Long, UnsealedSegment> followed = new HashMap<>();
+view.unsealed().forEach(segment -> followed.put(segment.id(), segment));
+for (ListedSegment entry : manifest.segments()) {
+UnsealedSegment known = followed.get(entry.id());
+if (isNewAndSealed(entry)) {
+added.add(Segment.sealed(directory, entry, mappedSegments.pin(entry)));
+} else if (known != null) {
+unsealedSegments.add(known);
+} else if (!entry.isSealed()) {
+try (ReadableFile file = directory.open(SegmentNames.segment(entry.id()))) {
+unsealedSegments.add(new UnsealedSegment(SegmentHeader.read(file, entry.storeId(), entry.id())));
+}
+}
+}
+}
 
-    boolean hasChanges() {
-        return !steps.isEmpty();
-    }
+private Step replay(Tail tail, ChangeCollector changes) throws IOException {
+long[] tombstoneBytes = new long[1];
+int handle = (int) tail.segment.id();
+ScanResult result = log.replay(tail.segment, tail.mapping, tail.end, record -> tombstoneBytes[0] += changes.add(handle, record));
+long last = Math.max(tail.segment.lastPublished(), result.maxSequence());
+return new Step(tail, result.minSequence(), last, tombstoneBytes[0]);
+}
+
+boolean hasChanges() {
+return !steps.isEmpty() || !added.isEmpty() || !gone.isEmpty();
+}
 
     /**
      * Publishes all changes atomically and returns the new view.
      *
      * @param retire runs a task once all current readers have left; used to release replaced mappings
      */
-    ReadView apply(ReadPath reads, Consumer<Runnable> retire) {
-        long version = view.version();
+    ReadView apply(Consumer<Runnable> retire) {
+long version = view.version();
+// Until the keydir is updated, ordered reads need the keys of both inputs and outputs.
+for (Segment segment : added) {
+view.segments().add(segment);
+version = Math.max(version, segment.maxSequence());
+}
         for (Step step : steps) {
             extendSegment(step, retire);
-            step.unsealedSegment.publish(step.end, step.lastSequence);
+            step.tail.segment.publish(step.tail.end, step.lastSequence);
             version = Math.max(version, step.lastSequence);
         }
-        if (manifestChanged()) {
-            updateSegmentStates();
-        }
+        
         if (overlay.count() > 0) {
             reads.publish(new ReadPath.View(overlay, view.keydir(), view.segments()));
             overlay.applyTo(view.keydir(), view.segments());
             reads.publish(new ReadPath.View(null, view.keydir(), view.segments()));
         }
-        return new ReadView(manifest, view.memory(), view.load(), view.segments(), unsealed(), version);
+        overlay.release();
+if (manifestChanged()) {
+removeGone(retire);
+updateSegmentStates();
+}
+return new ReadView(manifest, view.memory(), view.load(), view.segments(), unsealed(), version);
     }
+
+private void removeGone(Consumer<Runnable> retire) {
+LiveSegments segments = view.segments();
+segments.swap(gone, List.of());
+for (Segment segment : gone) {
+segment.hint().close();
+retire.accept(() -> {
+segments.remove(segment);
+segment.mapping().release();
+});
+}
+}
 
     /** Installs the longer mapping before any location that needs it is published. */
     private void extendSegment(Step step, Consumer<Runnable> retire) {
-        Segment segment = view.segments().get((int) step.unsealedSegment.id());
+        Segment segment = view.segments().get((int) step.tail.segment.id());
         if (segment == null) {
             segment = Segment.synced(
                     directory,
                     manifest.storeId(),
-                    step.unsealedSegment.id(),
-                    step.mapping,
-                    step.end,
+                    step.tail.segment.id(),
+                    step.tail.mapping,
+                    step.tail.end,
                     step.firstSequence,
                     step.lastSequence);
             view.segments().add(segment);
         } else {
-            Mapping replaced = segment.markSynced(step.mapping, step.end, step.lastSequence);
+            Mapping replaced = segment.markSynced(step.tail.mapping, step.tail.end, step.lastSequence);
             retire.accept(replaced::release);
         }
         segment.addTombstone(step.tombstoneBytes);
     }
 
     private void updateSegmentStates() {
-        for (Segment segment : view.segments().all()) {
+        for (Segment segment : view.segments().list()) {
             ListedSegment entry = Objects.requireNonNull(listed.get(segment.id()));
             if (entry.isSealed() && segment.state() != Segment.State.SEALED) {
                 segment.seal(entry.digest());

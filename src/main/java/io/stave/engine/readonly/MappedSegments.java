@@ -1,5 +1,7 @@
 package io.stave.engine.readonly;
 
+import io.stave.engine.format.manifest.Manifest;
+
 import io.stave.CorruptionException;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentHeader;
@@ -34,10 +36,10 @@ final class MappedSegments implements AutoCloseable {
     }
 
     /**
-     * Reuses a segment's existing mapping if it is sealed, and therefore fully mapped. Ownership is not transferred.
-     */
-    void reuse(Segment segment) {
-        if (segment.state() == Segment.State.SEALED) {
+ * Reuses a sealed segment's mapping, unless a rollback has given its id to another file. Ownership is not transferred.
+ */
+void reuse(Segment segment, Manifest manifest) {
+if (segment.state() == Segment.State.SEALED && manifest.segment(segment.id()).filter(listed -> listed.digest() == segment.digest()).isPresent()) {
             sealed.put(segment.id(), segment.mapping());
         }
     }

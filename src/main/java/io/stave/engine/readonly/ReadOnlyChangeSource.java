@@ -36,7 +36,7 @@ final class ReadOnlyChangeSource implements ChangeSource {
         ReadView view = store.view();
         return new DurableState(
                 view.version(),
-                view.segments().list().stream()
+                view.listed().stream()
                         .map(segment -> new Part(segment, segment.state() == Segment.State.SEALED, segment.length()))
                         .toList());
     }

@@ -16,13 +16,13 @@ import java.util.Set;
  * The state that a read-only store exposes, which is the writer's state as of some fsync. It consists of the sealed
  * segments of one MANIFEST and a gapless synced prefix of the unsealed ones.
  *
- * <p>While the writer only appends, an {@link IncrementalRefresh} derives the next view, sharing the keydir and
- * segments. After a merge, a {@link FullRefresh} loads new ones.
+ * <p>An {@link IncrementalRefresh} derives the next view, sharing the keydir and segments. A {@link FullRefresh} loads new ones.
  *
  * @param manifest the MANIFEST that the view is based on
  * @param memory the allocator of the keydir's tables
  * @param load fills the keydir, possibly in the background
  * @param segments the segments that the keydir points into
+ * @param listed those of this view, which a later refresh does not change
  * @param unsealed the unsealed segments in id order, including those with nothing visible yet
  * @param version the highest version among the records
  */
@@ -30,16 +30,18 @@ record ReadView(
         Manifest manifest,
         KeydirMemory memory,
         KeydirLoad load,
-        LiveSegments segments,
-        List<UnsealedSegment> unsealed,
-        long version) {
+        LiveSegments segments, List<Segment> listed, List<UnsealedSegment> unsealed, long version) {
+
+ReadView(Manifest manifest, KeydirMemory memory, KeydirLoad load, LiveSegments segments, List<UnsealedSegment> unsealed, long version) {
+this(manifest, memory, load, segments, segments.list(), unsealed, version);
+}
 
     /**
      * Returns this view with a version of at least {@code shown}. The version must not go backward when a merge drops
      * the newest record.
      */
     ReadView withMinVersion(long shown) {
-        return new ReadView(manifest, memory, load, segments, unsealed, Math.max(version, shown));
+        return new ReadView(manifest, memory, load, segments, listed, unsealed, Math.max(version, shown));
     }
 
     KeyDirectory keydir() {
@@ -57,8 +59,8 @@ record ReadView(
         segments.all().forEach(segment -> segment.hint().close());
     }
 
-    List<Mapping> mappings() {
-        return segments.all().stream().map(Segment::mapping).toList();
+    /** Excludes replaced segments, whose mappings have been retired. */
+List<Mapping> mappings() { return segments.list().stream().map(Segment::mapping).toList();
     }
 
     /** The mappings that {@code next} does not use. */

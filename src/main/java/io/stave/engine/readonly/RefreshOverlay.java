@@ -1,5 +1,9 @@
 package io.stave.engine.readonly;
 
+import io.stave.engine.keydir.TableMemory;
+import java.nio.ByteOrder;
+import java.nio.ByteBuffer;
+
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.KeySlice;
@@ -13,8 +17,7 @@ import org.jspecify.annotations.Nullable;
  * The pending changes of an {@link IncrementalRefresh}. Maps each changed key to its new location, or marks it as
  * deleted.
  *
- * <p>This is an on-heap open-addressing hash table of about 50 bytes per key. One thread fills it before it is
- * published to readers. A compact keydir would cost tens of kilobytes for each refresh, however small.
+ * <p>This is an open-addressing hash table of 43 to 85 bytes per key, off-heap once it is large. One thread fills it before it is published to readers. Unlike a keydir, it keeps sequences and deletes.
  */
 final class RefreshOverlay implements Overlay {
 
@@ -25,36 +28,63 @@ final class RefreshOverlay implements Overlay {
         void change(long high, int low, @Nullable Location at);
     }
 
-    // A slot has three words: high, low << 32 | segment, and the packed location.
-    private static final int SLOT = 3;
-    private static final int INITIAL_SLOTS = 64;
+    /** The maximum number of keys, for which the table takes 1 GiB. */
+static final int MAX_KEYS = 3 << 23;
 
-    // Location words that no record has: it starts after the segment header, and ends below 2 GiB.
-    private static final long EMPTY = 0;
-    private static final long DELETED = -1;
+/** The location of a deleted key. No record has it, since segments end below 2 GiB. */
+static final long DELETED = -1;
 
-    private long[] table = new long[SLOT * INITIAL_SLOTS];
-    private int count;
+/** The location in an empty slot. No record has it, since segments start with a header. */
+private static final long EMPTY = 0;
+
+// The fields of a slot.
+private static final int HIGH = 0;
+private static final int LOW = HIGH + Long.BYTES;
+private static final int SEGMENT = LOW + Integer.BYTES;
+private static final int LOCATION = SEGMENT + Integer.BYTES;
+private static final int SEQUENCE = LOCATION + Long.BYTES;
+private static final int SLOT = SEQUENCE + Long.BYTES;
+
+private static final int INITIAL_SLOTS = 64;
+private static final int MAX_HEAP_BYTES = 4 << 20;
+
+private final TableMemory memory;
+private ByteBuffer table;
+private int count;
+
+RefreshOverlay(TableMemory memory) {
+this.memory = memory;
+this.table = allocate(SLOT * INITIAL_SLOTS);
+}
 
     /** The number of changed keys. */
     int count() {
         return count;
     }
 
-    /** Records a key's new location. */
-    void put(long high, int low, int segment, int offset, int length, int flags) {
-        set(high, low, segment, Location.pack(offset, length, flags));
-    }
-
-    /** Records that a key was deleted. */
-    void delete(long high, int low) {
-        set(high, low, 0, DELETED);
-    }
+    /**
+ * Records a change, unless the key has one with at least this sequence.
+ *
+ * @param location from {@link Location#pack}, or {@link #DELETED}
+ * @return whether the key is new to this overlay
+ */
+boolean offer(long high, int low, long sequence, int segment, long location) {
+if (count == table.capacity() / SLOT / 4 * 3) {
+grow();
+}
+int at = slot(high, low);
+boolean added = isEmpty(table, at);
+if (added || sequence > table.getLong(at + SEQUENCE)) {
+table.putLong(at + HIGH, high).putInt(at + LOW, low).putInt(at + SEGMENT, segment).putLong(at + LOCATION, location).putLong(at + SEQUENCE, sequence);
+}
+count += added ? 1 : 0;
+return added;
+}
 
     @Override
     public Result find(long high, int low, Location out) {
         int at = slot(high, low);
-        if (table[at + 2] == EMPTY) {
+        if (isEmpty(table, at)) {
             return Result.UNKNOWN;
         }
         return locate(at, out) ? Result.PRESENT : Result.ABSENT;
@@ -63,9 +93,7 @@ final class RefreshOverlay implements Overlay {
     /** Visits all changes in no particular order. */
     void forEach(Visitor visitor) {
         Location location = new Location();
-        for (int at = 0; at < table.length; at += SLOT) {
-            if (table[at + 2] != EMPTY) {
-                visitor.change(table[at], low(table, at), locate(at, location) ? location : null);
+        for (int at = 0; at < table.capacity(); at += SLOT) { if (!isEmpty(table, at)) { visitor.change(table.getLong(at + HIGH), table.getInt(at + LOW), locate(at, location) ? location : null);
             }
         }
     }
@@ -88,49 +116,56 @@ final class RefreshOverlay implements Overlay {
         });
     }
 
-    /** Reads the location of a used slot, or returns false for a delete. */
-    private boolean locate(int at, Location out) {
-        if (table[at + 2] == DELETED) {
-            return false;
-        }
-        out.set((int) table[at + 1], table[at + 2]);
-        return true;
-    }
+    /** Frees the table once its readers have left. */
+void release() {
+retire(table);
+}
 
-    private static int low(long[] slots, int at) {
-        return (int) (slots[at + 1] >>> 32);
-    }
+/** Reads the location of a used slot, or returns false for a delete. */
+private boolean locate(int at, Location out) {
+long location = table.getLong(at + LOCATION);
+if (location == DELETED) {
+return false;
+}
+out.set(table.getInt(at + SEGMENT), location);
+return true;
+}
 
-    private void set(long high, int low, int segment, long location) {
-        if (2 * SLOT * count == table.length) {
-            grow();
-        }
-        int at = slot(high, low);
-        count += table[at + 2] == EMPTY ? 1 : 0;
-        table[at] = high;
-        table[at + 1] = (long) low << 32 | Integer.toUnsignedLong(segment);
-        table[at + 2] = location;
-    }
+private static boolean isEmpty(ByteBuffer slots, int at) {
+return slots.getLong(at + LOCATION) == EMPTY;
+}
 
-    /**
-     * Returns the slot of a key, or the empty slot where it belongs. Probes are short, because the table is at most
-     * half full and fingerprints are uniform.
-     */
-    private int slot(long high, int low) {
-        int at = SLOT * ((int) high & (table.length / SLOT - 1));
-        while (table[at + 2] != EMPTY && (table[at] != high || low(table, at) != low)) {
-            at = (at + SLOT) % table.length;
-        }
-        return at;
-    }
+/** Returns the slot of a key, or the empty slot where it belongs. */
+private int slot(long high, int low) {
+int mask = table.capacity() - 1;
+int at = (SLOT * (int) high) & mask;
+while (!isEmpty(table, at) && (table.getLong(at + HIGH) != high || table.getInt(at + LOW) != low)) {
+at = (at + SLOT) & mask;
+}
+return at;
+}
 
-    private void grow() {
-        long[] old = table;
-        table = new long[2 * old.length];
-        for (int at = 0; at < old.length; at += SLOT) {
-            if (old[at + 2] != EMPTY) {
-                System.arraycopy(old, at, table, slot(old[at], low(old, at)), SLOT);
-            }
-        }
-    }
+private void grow() {
+ByteBuffer old = table;
+table = allocate(2 * old.capacity());
+for (int at = 0; at < old.capacity(); at += SLOT) {
+if (!isEmpty(old, at)) {
+int to = slot(old.getLong(at + HIGH), old.getInt(at + LOW));
+for (int word = 0; word < SLOT; word += Long.BYTES) {
+table.putLong(to + word, old.getLong(at + word));
+}
+}
+}
+retire(old);
+}
+
+private ByteBuffer allocate(int bytes) {
+return (bytes > MAX_HEAP_BYTES ? memory.allocate(bytes) : ByteBuffer.allocate(bytes)).order(ByteOrder.nativeOrder());
+}
+
+private void retire(ByteBuffer slots) {
+if (slots.capacity() > MAX_HEAP_BYTES) {
+memory.retire(slots);
+}
+}
 }

@@ -48,8 +48,8 @@ import java.util.concurrent.locks.ReentrantLock;
  * <pre>
  *   readers ──▶ reads ──▶ view: overlay, keydir, segments (mapped)
  *                           ▲
- *   refresh ──▶ MANIFEST, sync markers ──▶ IncrementalRefresh: replays new appends, published atomically
- *                                      └─▶ FullRefresh: reloads everything, after a merge
+ *   refresh ──▶ MANIFEST, sync markers ──▶ IncrementalRefresh: reads appends and merge outputs
+ *                                      └─▶ FullRefresh: after a repair, a rollback or very many changes
  * </pre>
  *
  * <p>It writes nothing and takes no file lock, and the writer cannot break it. Appends become visible only once they
@@ -300,13 +300,13 @@ public final class SecondaryStore {
 
     private PreparedRefresh plan(ReadView shown, Manifest manifest, MappedSegments mappedSegments) throws IOException {
         if (!halfRefreshed) {
-            IncrementalRefresh refresh = new IncrementalRefresh(directory, hash, log, shown, manifest);
+            IncrementalRefresh refresh = new IncrementalRefresh(directory, hash, log, reads, shown, manifest);
             if (refresh.plan(mappedSegments)) {
-                return () -> apply(refresh);
+                return () -> apply(refresh, manifest);
             }
         }
         firstLoad.await(); // the load reads mappings that this refresh will release
-        shown.segments().all().forEach(mappedSegments::reuse);
+        shown.listed().forEach(segment -> mappedSegments.reuse(segment, manifest));
         FullRefresh load = new FullRefresh(directory, hash, log, reclaimer::retire, manifest, mappedSegments, settings);
         load.pin(false);
         return () -> replace(shown, load.loadFully());
@@ -325,12 +325,17 @@ public final class SecondaryStore {
         return firstLoad.awaitReport();
     }
 
-    private boolean apply(IncrementalRefresh refresh) {
-        halfRefreshed = true;
-        refreshed = true;
-        view = refresh.apply(reads, reclaimer::retire);
-        halfRefreshed = false;
-        return refresh.hasChanges();
+    private boolean apply(IncrementalRefresh refresh, Manifest manifest) {
+long before = view.version();
+RetentionState retention = manifest.retention();
+if (retention != null) {
+completeFrom = retention.from();
+}
+halfRefreshed = true;
+refreshed = true;
+view = includeDroppedDeletes(refresh.apply(reclaimer::retire));
+halfRefreshed = false;
+return refresh.hasChanges() || view.version() != before;
     }
 
     private boolean replace(ReadView shown, ReadView loaded) {
@@ -418,7 +423,9 @@ public final class SecondaryStore {
 
     public Stats stats() {
         ensureOpen();
-        firstLoad.await();
+        firstLoad.await(); return peekStats(); }
+
+public Stats peekStats() { ensureOpen();
         ReadView shown = view;
         return stats.of(shown.keydir(), shown.segments(), shown.version());
     }

@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 public final class Repair {
 
     /** The subdirectory that receives damaged files. */
-    public static final String QUARANTINE = "quarantine";
+    public static final String QUARANTINE = StoreFiles.QUARANTINE;
 
     /** The maximum number of inspections used to confirm damage. */
     private static final int MAX_INSPECTIONS = 10;

@@ -25,7 +25,10 @@ public final class StoreFiles {
     /** A copy of the keydir that releases up to 0.3 wrote at a clean close. It is never read, only deleted. */
     public static final String OLD_KEYDIR = "KEYDIR";
 
-    private StoreFiles() {}
+    /** The subdirectory in which a repair keeps the files that it replaces. */
+public static final String QUARANTINE = "quarantine";
+
+private StoreFiles() {}
 
     /**
      * Checks that a directory without a MANIFEST holds no data files. If it does, a store has lost its MANIFEST, and

@@ -25,24 +25,34 @@ class RefreshOverlayTest {
 
     private record Key(long high, int low) {}
 
-    private final RefreshOverlay overlay = new RefreshOverlay();
+    private final RefreshOverlay overlay = new RefreshOverlay(new KeydirMemory(new SimulatedDirectory(), Runnable::run));
     private static final KeySlice NO_KEY = new KeySlice();
 
     private final Location location = new Location();
 
-    private static String text(Location at) {
+    private long sequence;
+
+private void put(long high, int low, int segment, int offset, int length, int flags) {
+overlay.offer(high, low, ++sequence, segment, Location.pack(offset, length, flags));
+}
+
+private void delete(long high, int low) {
+overlay.offer(high, low, ++sequence, 0, RefreshOverlay.DELETED);
+}
+
+private static String text(Location at) {
         return at.toString();
     }
 
     @Test
     void overlayReportsKeysItDoesNotHoldAsUnknown() {
         assertEquals(Result.UNKNOWN, overlay.find(1, 2, location));
-        overlay.put(1, 2, 3, 100, 50, Location.EXPIRY);
+        put(1, 2, 3, 100, 50, Location.EXPIRY);
         assertEquals(Result.UNKNOWN, overlay.find(1, 3, location));
         assertEquals(Result.UNKNOWN, overlay.find(2, 2, location));
         assertEquals(Result.PRESENT, overlay.find(1, 2, location));
         assertEquals("segment 3, offset 100, length 50, flags 1", text(location));
-        overlay.delete(1, 2);
+        delete(1, 2);
         assertEquals(Result.ABSENT, overlay.find(1, 2, location));
         assertEquals(1, overlay.count());
     }
@@ -54,10 +64,10 @@ class RefreshOverlayTest {
         for (int i = 1; i <= 20_000; i++) {
             Key key = new Key(random.nextInt(4_000) * 0x9E3779B97F4A7C15L, random.nextInt(2));
             if (random.nextInt(4) == 0) {
-                overlay.delete(key.high, key.low);
+                delete(key.high, key.low);
                 expected.put(key, "");
             } else {
-                overlay.put(key.high, key.low, i, 2 * i, 3 * i, i % 2);
+                put(key.high, key.low, i, 2 * i, 3 * i, i % 2);
                 expected.put(key, "segment " + i + ", offset " + 2 * i + ", length " + 3 * i + ", flags " + i % 2);
             }
         }
@@ -85,9 +95,9 @@ class RefreshOverlayTest {
         }
         for (int i = 50; i <= 150; i++) {
             if (i % 3 == 0) {
-                overlay.delete(i, 0);
+                delete(i, 0);
             } else {
-                overlay.put(i, 0, 2, 1000 + i, 20, 0);
+                put(i, 0, 2, 1000 + i, 20, 0);
             }
         }
         ReadPath.View through = new ReadPath.View(overlay, keydir, segments);
