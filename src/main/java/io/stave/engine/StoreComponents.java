@@ -1,5 +1,7 @@
 package io.stave.engine;
 
+import io.stave.engine.merge.CatchUp;
+
 import io.stave.Options;
 import io.stave.Stats;
 import io.stave.StoreHealth;
@@ -111,6 +113,7 @@ public final class StoreComponents {
     final Sealer sealer;
     private final WriteController controller;
     final BackgroundMerge backgroundMerge;
+final CatchUp catchUp;
     final PeriodicSync periodicSync;
     private final Counters counters = new Counters();
     private final AtomicLong sealsAndSweeps = new AtomicLong();
@@ -238,7 +241,8 @@ public final class StoreComponents {
                 limiter,
                 NanoClock.SYSTEM,
                 () -> Math.min(sweep(), compression.recheckNanos()));
-        this.changes = new StoreChanges.Store(
+        this.catchUp = new CatchUp(writing, load::await, backgroundMerge, sealer, imageSaver);
+this.changes = new StoreChanges.Store(
                 manifestEditor.storeId(),
                 new WriterChangeSource(
                         reads, snapshots::published, log, writeQueue::sync, manifestEditor, changeSignal, errorHandler),
@@ -267,7 +271,7 @@ public final class StoreComponents {
 
     /** Removes expired keys, and returns the delay until the next sweep in nanoseconds. */
     private long sweep() {
-        load.await(); // this also holds back merges, since the merge thread sweeps before it plans
+        load.awaitInBackground(); // this also holds back merges, since the merge thread sweeps before it plans
         long next = sweeper.sweep();
         sealsAndSweeps.incrementAndGet();
         if (liveBlobs.anyUnreferenced() && !errorHandler.failed()) {
@@ -339,7 +343,9 @@ public final class StoreComponents {
     }
 
     public Stats stats() {
-        load.await();
+        load.await(); return peekStats(); }
+
+Stats peekStats() {
         return report.of(keydir, segments, liveBlobs, writeQueue, merger, snapshots, controller);
     }
 

@@ -107,19 +107,20 @@ public final class StoreOpener {
         components.sealer.cleanUpAfterOpen(recovered.left(), recovered.withoutHint());
         components.load.start(new LoadCompletion(components, recovered));
         boolean deferred = components.load.isDeferred();
-        if (!deferred) {
-            components.backgroundMerge.start();
-        }
-        if (!components.settings.inline()) {
-            components.housekeeping.execute(StoreLog::prepare);
-        }
-        // After a deferred load, only the merge thread knows whether there is anything to do.
-        if (deferred
-                || options.compression() != null // it may not be ready yet
-                || components.segments.list().stream()
-                        .anyMatch(segment -> segment.earliestExpiry() != Segment.NO_EXPIRY)) {
-            components.backgroundMerge.wakeToSweep();
-        }
+        // In these cases, only the merge thread knows whether there is anything to do.
+boolean undecided = deferred || components.segments.list().stream().anyMatch(segment -> segment.earliestExpiry() != Segment.NO_EXPIRY);
+if (!components.settings.inline()) {
+components.catchUp.atOpen(undecided);
+}
+if (!deferred) {
+components.backgroundMerge.start();
+}
+if (!components.settings.inline()) {
+components.housekeeping.execute(StoreLog::prepare);
+}
+if (undecided || options.compression() != null) { // compression may not be ready yet
+components.backgroundMerge.wakeToSweep();
+}
     }
 
     private static void releaseAfterFailure(StoreContext context, @Nullable StoreLock lock, Throwable cause) {

@@ -83,7 +83,15 @@ public final class Sealer {
         worker.wake();
     }
 
-    /** Stops rebuilding missing hints. */
+    /** Waits until the missing hints are rebuilt, or cannot be for now. */
+public void awaitHints() {
+Runnable rebuild = () -> {
+while (hints.rebuildNextMissing() == 0) {}
+};
+CompletableFuture.runAsync(rebuild, worker::executeOrRun).join();
+}
+
+/** Stops rebuilding missing hints. */
     public void stopRebuildingHints() {
         hints.end();
     }

@@ -1,5 +1,9 @@
 package io.stave.engine.merge;
 
+import java.util.function.LongFunction;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
 import io.stave.MergePlan;
 import io.stave.MergePolicy;
 import io.stave.Options;
@@ -95,7 +99,22 @@ public final class BackgroundMerge {
     /** Lets callers wait for a merge to free space. */
     private final Passes passes = new Passes();
 
-    /** Counts the worker's planning passes. Guarded by its own monitor. */
+    private volatile @Nullable PassObserver observer;
+
+/** Whether the last pass found nothing to merge. */
+private boolean idle;
+
+/** Whether an open is waiting for the merges. */
+private boolean catchingUp;
+
+/** Called on the worker after each successful pass. */
+interface PassObserver {
+
+/** Returns the maximum delay until the next pass in nanoseconds, or {@link Worker#UNTIL_WOKEN} to stop observing. */
+long afterPass(boolean idle);
+}
+
+/** Counts the worker's planning passes. Guarded by its own monitor. */
     private static final class Passes {
         private long started;
         private long ended;
@@ -160,7 +179,7 @@ public final class BackgroundMerge {
     public void start() {
         try {
             if (policy.isAutomatic()) {
-                boolean something = !choose(1).isEmpty();
+                boolean something = !inputs.forBackground(policy, 1, id -> null).isEmpty();
                 controller.planned(something);
                 if (something) {
                     wake();
@@ -172,7 +191,31 @@ public final class BackgroundMerge {
         }
     }
 
-    /** Schedules a planning pass. Thread-safe. */
+    /** Whether there is garbage to reclaim. The keydir must be loaded. Thread-safe. */
+boolean isDue() throws IOException {
+return policy.isAutomatic() && !inputs.forGarbage(policy, 1, id -> null).isEmpty();
+}
+
+/** Sets the observer and schedules a pass. */
+void observe(PassObserver next) {
+observer = next;
+wakeToSweep();
+}
+
+/** Merges without throttling until no garbage is due or a round fails. */
+void catchUp() {
+Runnable rounds = () -> {
+catchingUp = true;
+try {
+while (work() == 0) {}
+} finally {
+catchingUp = false;
+}
+};
+CompletableFuture.runAsync(rounds, worker::executeOrRun).join();
+}
+
+/** Schedules a planning pass. Thread-safe. */
     public void wake() {
         if (policy.isAutomatic()) {
             wakeToSweep();
@@ -268,7 +311,7 @@ public final class BackgroundMerge {
                         .recoverable()
                         .failed(Work.MERGES, new IOException("cannot read " + String.join(", ", unreadable)));
             }
-            return again;
+            return Math.min(again, notifyObserver());
         } catch (StoreClosedException e) {
             return Worker.UNTIL_WOKEN;
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
@@ -284,7 +327,16 @@ public final class BackgroundMerge {
         }
     }
 
-    private long failed(Throwable failure) {
+    private long notifyObserver() {
+PassObserver current = observer;
+long delay = current == null ? Worker.UNTIL_WOKEN : current.afterPass(idle);
+if (current != null && delay == Worker.UNTIL_WOKEN) {
+observer = null;
+}
+return delay;
+}
+
+private long failed(Throwable failure) {
         // The advice in a StoreFullException is meant for a caller, and here there is none.
         Throwable cause = failure instanceof StoreFullException ? failure.getCause() : null;
         errorHandler.recoverable().failed(Work.MERGES, cause == null ? failure : cause);
@@ -293,13 +345,12 @@ public final class BackgroundMerge {
         return wait;
     }
 
-    private long mergeOrWait() throws IOException {
+    private long mergeOrWait() throws IOException { idle = !policy.isAutomatic();
         if (!policy.isAutomatic()) {
             return Worker.UNTIL_WOKEN;
         }
         wakeAfter = sizing.now() / WAKES_PER_SEGMENT;
-        long closedFor = untilWindowOpens();
-        if (closedFor > 0 && inputs.pressure() == DiskPressure.NONE) {
+        long closedFor = untilAllowed(); if (closedFor > 0) {
             controller.suspend();
             return closedFor;
         }
@@ -315,9 +366,9 @@ public final class BackgroundMerge {
                 .filter(exclusion -> exclusion.reason().equals(UNREADABLE))
                 .map(MergePlan.Exclusion::fileName)
                 .toList();
-        if (plan.isEmpty()) {
+        if (plan.isEmpty()) { idle = true;
             withoutGain.clear();
-            return Math.min(untilNextExclusionEnds(), reportConversion());
+            return catchingUp ? Worker.UNTIL_WOKEN : Math.min(untilNextExclusionEnds(), reportConversion());
         }
         lastThreads = threads;
         stalledAtLastRound = controller.totalNanos();
@@ -337,17 +388,17 @@ public final class BackgroundMerge {
     }
 
     /**
-     * Uses several threads if writers are throttled or have been since the last round began, unless disk space is too
+     * Uses several threads for a catch-up, or if writers are throttled or have been since the last round began, unless disk space is too
      * low for more than one. Each round ends the throttling for a moment, so the present state alone would mislead.
      */
     private int threads() throws IOException {
-        boolean throttled = controller.engaged() || controller.totalNanos() != stalledAtLastRound;
+        boolean throttled = catchingUp || controller.engaged() || controller.totalNanos() != stalledAtLastRound;
         return !inline && throttled && inputs.pressure() == DiskPressure.NONE ? maxThreads : 1;
     }
 
     /** Executes a plan. Visible for testing. */
     MergeCounters round(MergePlan plan, int threads) {
-        MergeCounters counters = merger.round(plan, limiter, threads);
+        MergeCounters counters = merger.round(plan, catchingUp ? limiter.unlimited() : limiter, threads);
         if (!counters.inputs.isEmpty()) {
             withoutGain.clear();
         }
@@ -363,10 +414,12 @@ public final class BackgroundMerge {
     /** Plans a round for {@code threads} threads. */
     MergePlan choose(int threads) throws IOException {
         long now = clock.nanos();
-        return inputs.forBackground(policy, threads, id -> {
-            TemporaryExclusion refusal = exclusions.get(id);
-            return refusal == null || refusal.until - now <= 0 ? null : refusal.reason;
-        });
+        LongFunction<@Nullable String> refused = id -> {
+TemporaryExclusion refusal = exclusions.get(id);
+return refusal == null || refusal.until - now <= 0 ? null : refusal.reason;
+};
+// No open should wait for a whole store to be compressed or decompressed.
+return catchingUp ? inputs.forGarbage(policy, threads, refused) : inputs.forBackground(policy, threads, refused);
     }
 
     private void exclude(long id, String reason) {
@@ -389,11 +442,11 @@ public final class BackgroundMerge {
         return next;
     }
 
-    /** Returns the nanoseconds until the merge window opens, or 0 if it is open. */
-    private long untilWindowOpens() {
-        LocalTime from = policy.from();
-        LocalTime until = policy.until();
-        if (from == null || until == null) {
+    /** Returns the nanoseconds until the merge window opens, or 0 if it is open or disk space is low. Thread-safe. */
+long untilAllowed() throws IOException {
+LocalTime from = policy.from();
+LocalTime until = policy.until();
+if (from == null || until == null || inputs.pressure() != DiskPressure.NONE) {
             return 0;
         }
         return untilWindowOpens(from, until, LocalTime.ofInstant(wallClock.instant(), ZoneId.systemDefault()));

@@ -77,10 +77,7 @@ public final class MergeInputs {
      */
     MergePlan forBackground(MergePolicy policy, int threads, LongFunction<@Nullable String> refused)
             throws IOException {
-        MergePlan plan = MergePicker.next(
-                candidates(refused),
-                new MergePicker.Parameters(
-                        policy, sizing.minGarbage(), sizing.now(), threads, space.roomForCopies(), pressure()));
+        MergePlan plan = forGarbage(policy, threads, refused);
         List<Segment> toConvert = plan.isEmpty() ? nextToConvert(refused) : List.of();
         if (toConvert.isEmpty()) {
             return plan;
@@ -92,7 +89,12 @@ public final class MergeInputs {
                 List.of());
     }
 
-    /** Returns about one segment's worth of segments in the wrong encoding, as far as half of the free space allows. */
+    /** Like {@link #forBackground}, but never just to change the encoding. */
+MergePlan forGarbage(MergePolicy policy, int threads, LongFunction<@Nullable String> refused) throws IOException {
+return MergePicker.next(candidates(refused), new MergePicker.Parameters(policy, sizing.minGarbage(), sizing.now(), threads, space.roomForCopies(), pressure()));
+}
+
+/** Returns about one segment's worth of segments in the wrong encoding, as far as half of the free space allows. */
     private List<Segment> nextToConvert(LongFunction<@Nullable String> refused) throws IOException {
         boolean compress = compression.compresses();
         List<Segment> waiting = unconverted(compress)

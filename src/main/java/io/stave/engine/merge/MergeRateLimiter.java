@@ -89,7 +89,12 @@ public final class MergeRateLimiter {
         this.adjustedAt = due;
     }
 
-    /** Runs a round, which reports the bytes it reads and writes, and occasionally 0 during other work. */
+    /** Returns a limiter that never pauses. */
+MergeRateLimiter unlimited() {
+return new MergeRateLimiter(MergePolicy.automatic(), latency, clock, () -> true, () -> true, pause);
+}
+
+/** Runs a round, which reports the bytes it reads and writes, and occasionally 0 during other work. */
     void during(Round round) throws IOException {
         begin();
         latency.merging(true);

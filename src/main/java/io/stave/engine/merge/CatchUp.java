@@ -1,0 +1,175 @@
+package io.stave.engine.merge;
+
+import io.stave.engine.segments.ObsoleteFiles;
+import io.stave.engine.segments.Segment;
+import java.util.concurrent.TimeUnit;
+import io.stave.engine.common.Worker;
+import io.stave.engine.log.Sealer;
+import io.stave.engine.disk.DiskPressure;
+import io.stave.engine.log.WriteContext;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.ReadableFile;
+import java.nio.ByteOrder;
+import io.stave.engine.common.StoreLog;
+import java.io.IOException;
+import io.stave.engine.io.WritableFile;
+import io.stave.engine.image.ImageSaver;
+import io.stave.StaveException;
+import org.jspecify.annotations.Nullable;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletionException;
+
+/**
+ * Keeps a store bounded if its processes exit before their background work is done: the keydir load with its cleanup,
+ * merges, hints and the keydir image.
+ *
+ * <p>An open that may have such work creates the file {@code BACKLOG}, which holds the current sequence. The process
+ * deletes it when the work is done, or when it has run long enough to keep pace. If the file is still there after many
+ * writes, an open does the work before it returns. A close does nothing, so killed processes are covered too.
+ *
+ * <p>The file is never synced: losing it only delays the next catch-up.
+ */
+public final class CatchUp {
+
+    static final String NAME = "BACKLOG";
+
+    /** An open catches up after this many new segments. Each process that writes adds at least one. */
+    static final int MAX_SEGMENTS = 16;
+
+    /** It also does when the new segments make up 1/N of the store. */
+    private static final int BYTES_DIVISOR = 16;
+
+    /** A process counts as long-lived this long after its first merge pass. */
+    private static final long LONG_LIVED_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private final WriteContext store;
+    private final StoreDirectory directory;
+    private final Runnable awaitKeydir;
+private final BackgroundMerge merges;
+    private final Sealer sealer;
+    private final ImageSaver image;
+    private final StoreLog logger;
+
+    /** When this process becomes long-lived, or null before the first pass. Confined to the merge worker. */
+    private @Nullable Long longLivedAt;
+
+    /**
+     * The content of the file.
+     *
+     * @param sequence the highest sequence when the backlog began
+     * @param awaitsWindow whether a catch-up could not merge because the merge window was closed
+     */
+    private record Backlog(long sequence, boolean awaitsWindow) {
+        static final int LENGTH = Long.BYTES + 1;
+    }
+
+    public CatchUp(WriteContext store, Runnable awaitKeydir, BackgroundMerge merges, Sealer sealer, ImageSaver image) {
+        this.store = store;
+        this.directory = store.directory();
+        this.awaitKeydir = awaitKeydir;
+this.merges = merges;
+        this.sealer = sealer;
+        this.image = image;
+        this.logger = new StoreLog(directory.path());
+    }
+
+    /**
+     * Catches up if that is overdue, or else records the backlog. Called by the open, before it starts merges.
+     *
+     * @param undecided whether only the merge worker can tell if merges are due
+     */
+    public void atOpen(boolean undecided) {
+        try {
+            long sequence = store.segments().list().stream().mapToLong(Segment::maxSequence).max().orElse(0);
+            Backlog found = read();
+            if (found != null && isOverdue(found)) {
+                if (run()) {
+                    delete();
+                    return;
+                }
+                write(new Backlog(sequence, true));
+            } else if (found == null && !undecided && !merges.isDue() && !image.isBehind()) {
+                return;
+            } else if (found == null || found.sequence > sequence) {
+                write(new Backlog(sequence, false));
+            }
+        } catch (IOException | StaveException | CompletionException e) {
+            // A failed load has stopped the store, which still serves reads.
+            logger.debug("could not catch up or write " + NAME, e);
+        }
+        merges.observe(this::afterPass);
+    }
+
+    private boolean isOverdue(Backlog backlog) throws IOException {
+        long total = 0;
+        long newBytes = 0;
+        int newSegments = 0;
+        for (Segment segment : store.segments().list()) {
+            total += segment.length();
+            if (segment.maxSequence() > backlog.sequence) {
+                newBytes += segment.length();
+                newSegments++;
+            }
+        }
+        return newSegments >= MAX_SEGMENTS
+                || newBytes >= Math.max(total / BYTES_DIVISOR, store.sizing().now())
+                || store.space().pressure() != DiskPressure.NONE
+                || (backlog.awaitsWindow && merges.untilAllowed() == 0);
+    }
+
+    /** Returns false if merges have to wait for their window. */
+    private boolean run() throws IOException {
+        logger.debug("catching up on background work that earlier processes did not finish", null);
+        awaitKeydir.run();
+merges.catchUp();
+        sealer.awaitHints();
+        image.catchUp();
+        return merges.untilAllowed() == 0;
+    }
+
+    private long afterPass(boolean idle) {
+        long now = System.nanoTime();
+        if (longLivedAt == null) {
+            longLivedAt = now + LONG_LIVED_NANOS;
+        }
+        if (longLivedAt - now > 0 && (!idle || image.isBehind())) {
+            return longLivedAt - now;
+        }
+        delete();
+        return Worker.UNTIL_WOKEN;
+    }
+
+    /** Returns null if there is no file. One without content, as on a full disk, has the maximum sequence. */
+    private @Nullable Backlog read() throws IOException {
+        if (!directory.exists(NAME)) {
+            return null;
+        }
+        ByteBuffer bytes = ByteBuffer.allocate(Backlog.LENGTH).order(ByteOrder.LITTLE_ENDIAN);
+        try (ReadableFile file = directory.open(NAME)) {
+            if (file.read(bytes, 0) == Backlog.LENGTH) {
+                return new Backlog(bytes.getLong(0), bytes.get(Long.BYTES) != 0);
+            }
+        } catch (IOException e) {
+            logger.debug("could not read " + NAME, e);
+        }
+        return new Backlog(Long.MAX_VALUE, false);
+    }
+
+    private void write(Backlog backlog) throws IOException {
+        if (store.errorHandler().failed()) {
+ return;
+}
+        ByteBuffer bytes = ByteBuffer.allocate(Backlog.LENGTH).order(ByteOrder.LITTLE_ENDIAN);
+        bytes.putLong(backlog.sequence).put((byte) (backlog.awaitsWindow ? 1 : 0));
+        delete();
+        try (WritableFile file = directory.create(NAME)) {
+            file.write(bytes.flip(), 0);
+        }
+    }
+
+    private void delete() {
+        if (!store.errorHandler().failed()) { // a stopped store modifies no file (I8)
+            boolean unused = new ObsoleteFiles(directory).delete(NAME);
+        }
+    }
+}

@@ -1,0 +1,146 @@
+package io.stave.engine.merge;
+
+import io.stave.engine.support.GateDirectory;
+import io.stave.engine.support.Background;
+import io.stave.engine.format.image.KeydirImage;
+import io.stave.MergePolicy;
+import io.stave.engine.common.EngineSettings;
+import java.nio.file.Path;
+import io.stave.engine.Engine;
+import io.stave.engine.support.QuietLog;
+import io.stave.engine.model.SimulatedProcess;
+import io.stave.engine.io.RealDirectory;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.keydir.CompactKeydir;
+import org.junit.jupiter.api.Test;
+import java.time.LocalDateTime;
+import org.junit.jupiter.api.io.TempDir;
+import java.time.InstantSource;
+import java.io.IOException;
+import java.time.LocalTime;
+import io.stave.StaveException;
+import java.time.ZoneId;
+import java.nio.file.Files;
+import org.junit.jupiter.api.extension.ExtendWith;
+import io.stave.Durability;
+import io.stave.Stave;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.stave.Options;
+import io.stave.engine.support.GateDirectory.FileOp;
+
+/** Tests stores whose processes exit before their background work is done. */
+@ExtendWith(QuietLog.class)
+class CatchUpTest {
+
+    /** So slow that no background round ever ends. */
+    private static final MergePolicy STALLED = MergePolicy.automatic().bytesPerSecond(1);
+
+    private static final Options OPTIONS = Options.defaults().durability(Durability.OS).mergePolicy(STALLED);
+    private static final int RUNS = 3 * CatchUp.MAX_SEGMENTS;
+    private static final int VALUE_LENGTH = 100_000;
+    private static final byte[] KEY = {1};
+
+    @TempDir
+    Path path;
+
+    private void run(Options options, int times, int valueLength) {
+        for (int i = 0; i < times; i++) {
+            try (Stave store = Stave.open(path, options)) {
+                store.put(KEY, new byte[valueLength]);
+            }
+        }
+    }
+
+    private int segments() {
+        return path.toFile().list((parent, name) -> name.endsWith(".seg")).length;
+    }
+
+    private boolean hasBacklog() {
+        return Files.exists(path.resolve(CatchUp.NAME));
+    }
+
+    @Test
+    void shortRunsLeaveABoundedNumberOfSegments() {
+        for (int i = 0; i < RUNS; i++) {
+            run(OPTIONS, 1, VALUE_LENGTH);
+            assertTrue(segments() <= 2 * CatchUp.MAX_SEGMENTS, segments() + " segments");
+        }
+    }
+
+    @Test
+    void largeWritesAreMergedAfterFewRuns() {
+        run(OPTIONS.segmentLength(256 << 10), CatchUp.MAX_SEGMENTS, VALUE_LENGTH);
+
+        assertTrue(segments() <= 6, segments() + " segments");
+    }
+
+    @Test
+    void manualPolicyGetsAnImageButNoMergeIfEveryProcessIsKilled() throws IOException {
+        SimulatedDirectory disk = new SimulatedDirectory();
+        Options manual = OPTIONS.segmentLength(4096).mergePolicy(MergePolicy.manual());
+        for (int i = 0; i < CatchUp.MAX_SEGMENTS; i++) {
+            SimulatedProcess process = new SimulatedProcess(disk);
+            Stave store = Engine.open(process, manual, EngineSettings.DEFAULT.withImageKeys(1));
+            store.put(KEY, new byte[300]);
+            assertEquals(0, store.stats().merges().count());
+            process.kill();
+            assertThrows(StaveException.class, store::close);
+        }
+
+        assertEquals(CompactKeydir.stripes(), KeydirImage.files(disk).size());
+    }
+
+    @Test
+    void catchUpWaitsForTheMergeWindow() {
+        Options nightly = OPTIONS.mergePolicy(STALLED.within(LocalTime.of(2, 0), LocalTime.of(4, 0)));
+        run(nightly.clock(at(1)), 2 * CatchUp.MAX_SEGMENTS, VALUE_LENGTH);
+        assertEquals(2 * CatchUp.MAX_SEGMENTS, segments());
+
+        run(nightly.clock(at(3)), 1, VALUE_LENGTH);
+
+        assertEquals(2, segments());
+    }
+
+    private static InstantSource at(int hour) {
+        return InstantSource.fixed(LocalDateTime.of(2030, 1, 1, hour, 0).atZone(ZoneId.systemDefault()).toInstant());
+    }
+
+    @Test
+    void processThatFinishesItsMergesLeavesNothingToCatchUp() {
+        run(OPTIONS, 8, VALUE_LENGTH);
+        assertTrue(hasBacklog());
+
+        try (Stave store = Stave.open(path)) {
+            Background.await(() -> !hasBacklog());
+            assertTrue(store.stats().merges().count() > 0);
+        }
+    }
+
+    @Test
+    void anyBacklogIsMergedWhenSpaceIsLow() throws IOException {
+        run(OPTIONS, 8, VALUE_LENGTH);
+        Files.write(path.resolve(CatchUp.NAME), new byte[0]);
+        GateDirectory files = new GateDirectory(RealDirectory.open(path));
+        files.usable(1 << 20);
+
+        try (Stave store = Engine.open(files, OPTIONS, false)) {
+            assertEquals(1, store.stats().segments().size());
+        }
+    }
+
+    @Test
+    void failedCatchUpDoesNotFailTheOpen() throws IOException {
+        run(OPTIONS.mergePolicy(MergePolicy.manual()), 2 * CatchUp.MAX_SEGMENTS, 10);
+        Files.write(path.resolve(CatchUp.NAME), new byte[9]);
+        GateDirectory files = new GateDirectory(RealDirectory.open(path));
+        files.fail(FileOp.CREATE, GateDirectory::segment, new IOException("injected"));
+
+        try (Stave store = Engine.open(files, OPTIONS, false)) {
+            assertEquals(10, store.get(KEY).length);
+            assertTrue(store.health().describe().contains("injected"), store.health()::describe);
+        }
+    }
+}
