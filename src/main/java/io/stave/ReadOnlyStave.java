@@ -40,7 +40,10 @@ public interface ReadOnlyStave extends StaveReader {
 
     /**
      * Advances to the latest durable state. On return, every write that the writer had marked as fsynced before the
-     * call is visible. If nothing has changed, this only checks two files. Otherwise it reads the new records and the keys that merges have moved. After a repair or a rollback, or if over a quarter of a large store's keys have changed or moved, the keydir is rebuilt, which takes as long as an open and temporarily needs memory for two keydirs.
+     * call is visible. If nothing has changed, this only checks two files. Otherwise it reads the new records and the
+     * keys that merges have moved. After a repair or a rollback, or if over a quarter of a large store's keys have
+     * changed or moved, the keydir is rebuilt, which takes as long as an open and temporarily needs memory for two
+     * keydirs.
      *
      * <p>If this method throws, the reader keeps its previous state and can be refreshed again. Concurrent refreshes
      * run one at a time.

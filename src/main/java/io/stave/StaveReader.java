@@ -137,6 +137,18 @@ public interface StaveReader extends AutoCloseable, ReadView {
     Stats stats();
 
     /**
+     * Like {@link #stats}, but for monitoring: it neither waits for the keydir to load, nor throws if the load has
+     * failed. Until the keydir is loaded, the statistics of keys, keydir, blobs and recovery are incomplete, and
+     * existing garbage counts as live.
+     *
+     * @return the statistics known so far
+     * @since 0.5
+     */
+    default Stats peekStats() {
+        return stats();
+    }
+
+    /**
      * {@return what was found and done when this store was opened} Waits until the keydir is loaded. Also available
      * after {@code close}; if the store was closed during the load, the counts omit what was not loaded.
      */

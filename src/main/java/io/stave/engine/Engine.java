@@ -383,6 +383,12 @@ public final class Engine extends AbstractStoreReader implements Stave, Selectiv
     }
 
     @Override
+    public Stats peekStats() {
+        ensureOpen();
+        return components.peekStats();
+    }
+
+    @Override
     public StoreHealth health() {
         return components.health();
     }

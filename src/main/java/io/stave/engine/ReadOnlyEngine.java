@@ -118,6 +118,11 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
     }
 
     @Override
+    public Stats peekStats() {
+        return store.peekStats();
+    }
+
+    @Override
     public RecoveryReport recoveryReport() {
         return store.report();
     }

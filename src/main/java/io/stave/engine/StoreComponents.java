@@ -1,7 +1,5 @@
 package io.stave.engine;
 
-import io.stave.engine.merge.CatchUp;
-
 import io.stave.Options;
 import io.stave.Stats;
 import io.stave.StoreHealth;
@@ -34,6 +32,7 @@ import io.stave.engine.log.PeriodicSync;
 import io.stave.engine.log.Sealer;
 import io.stave.engine.log.WriteContext;
 import io.stave.engine.merge.BackgroundMerge;
+import io.stave.engine.merge.CatchUp;
 import io.stave.engine.merge.CompressionPolicy;
 import io.stave.engine.merge.MergeInputs;
 import io.stave.engine.merge.MergeRateLimiter;
@@ -113,7 +112,7 @@ public final class StoreComponents {
     final Sealer sealer;
     private final WriteController controller;
     final BackgroundMerge backgroundMerge;
-final CatchUp catchUp;
+    final CatchUp catchUp;
     final PeriodicSync periodicSync;
     private final Counters counters = new Counters();
     private final AtomicLong sealsAndSweeps = new AtomicLong();
@@ -242,7 +241,7 @@ final CatchUp catchUp;
                 NanoClock.SYSTEM,
                 () -> Math.min(sweep(), compression.recheckNanos()));
         this.catchUp = new CatchUp(writing, load::await, backgroundMerge, sealer, imageSaver);
-this.changes = new StoreChanges.Store(
+        this.changes = new StoreChanges.Store(
                 manifestEditor.storeId(),
                 new WriterChangeSource(
                         reads, snapshots::published, log, writeQueue::sync, manifestEditor, changeSignal, errorHandler),
@@ -343,9 +342,11 @@ this.changes = new StoreChanges.Store(
     }
 
     public Stats stats() {
-        load.await(); return peekStats(); }
+        load.await();
+        return peekStats();
+    }
 
-Stats peekStats() {
+    Stats peekStats() {
         return report.of(keydir, segments, liveBlobs, writeQueue, merger, snapshots, controller);
     }
 

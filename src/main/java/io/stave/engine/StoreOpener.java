@@ -108,19 +108,21 @@ public final class StoreOpener {
         components.load.start(new LoadCompletion(components, recovered));
         boolean deferred = components.load.isDeferred();
         // In these cases, only the merge thread knows whether there is anything to do.
-boolean undecided = deferred || components.segments.list().stream().anyMatch(segment -> segment.earliestExpiry() != Segment.NO_EXPIRY);
-if (!components.settings.inline()) {
-components.catchUp.atOpen(undecided);
-}
-if (!deferred) {
-components.backgroundMerge.start();
-}
-if (!components.settings.inline()) {
-components.housekeeping.execute(StoreLog::prepare);
-}
-if (undecided || options.compression() != null) { // compression may not be ready yet
-components.backgroundMerge.wakeToSweep();
-}
+        boolean undecided = deferred
+                || components.segments.list().stream()
+                        .anyMatch(segment -> segment.earliestExpiry() != Segment.NO_EXPIRY);
+        if (!components.settings.inline()) {
+            components.catchUp.atOpen(undecided);
+        }
+        if (!deferred) {
+            components.backgroundMerge.start();
+        }
+        if (!components.settings.inline()) {
+            components.housekeeping.execute(StoreLog::prepare);
+        }
+        if (undecided || options.compression() != null) { // compression may not be ready yet
+            components.backgroundMerge.wakeToSweep();
+        }
     }
 
     private static void releaseAfterFailure(StoreContext context, @Nullable StoreLock lock, Throwable cause) {

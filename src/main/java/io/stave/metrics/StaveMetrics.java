@@ -25,7 +25,7 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes {@link StaveReader#stats()} and {@link Stave#health()} as Micrometer meters named {@code stave.*}.
+ * Publishes {@link StaveReader#peekStats()} and {@link Stave#health()} as Micrometer meters named {@code stave.*}.
  *
  * <pre>{@code
  * new StaveMetrics(store, "orders").bindTo(registry);
@@ -120,7 +120,7 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
 
     private static @Nullable Stats statsIfOpen(StaveReader store) {
         try {
-            return store.stats();
+            return store.peekStats();
         } catch (StoreClosedException e) {
             return null;
         }

@@ -3,6 +3,7 @@ package io.stave.metrics;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.core.instrument.Meter;
@@ -16,7 +17,15 @@ import io.stave.Options;
 import io.stave.ReadOnlyStave;
 import io.stave.Stats;
 import io.stave.Stave;
+import io.stave.StoreFailedException;
 import io.stave.StoreHealth;
+import io.stave.StoreIOException;
+import io.stave.engine.Engine;
+import io.stave.engine.StoreInternals;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.model.SimulatedProcess;
+import io.stave.engine.support.GateDirectory;
+import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
@@ -68,11 +77,11 @@ class StaveMetricsTest {
         return samples;
     }
 
-    /** Wraps the store to count calls of {@code stats}. */
+    /** Wraps the store to count calls of {@code peekStats}. */
     private Stave counted(Stave store) {
         return (Stave) Proxy.newProxyInstance(
                 Stave.class.getClassLoader(), new Class<?>[] {Stave.class}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("stats")) {
+                    if (method.getName().equals("peekStats")) {
                         asked.incrementAndGet();
                     }
                     try {
@@ -92,6 +101,32 @@ class StaveMetricsTest {
         store.get(bytes("key 1"));
         store.get(bytes("key 2"));
         store.get(bytes("no such key"));
+    }
+
+    /** An inline store loads its keydir only when a caller waits for it. */
+    @Test
+    void scrapeNeitherWaitsForTheKeydirNorFailsWithIt() throws IOException {
+        SimulatedDirectory disk = new SimulatedDirectory();
+        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, true)) {
+            work(store);
+            StoreInternals.saveImage(store);
+        }
+        GateDirectory files = new GateDirectory(new SimulatedProcess(disk));
+        Stave store = Engine.open(files, OPTIONS, true);
+        metrics(store, "orders").bindTo(registry);
+        store.get(bytes("a"));
+
+        Map<String, Double> loading = scrape();
+        assertFalse(StoreInternals.keydirLoad(store).isComplete());
+        assertEquals(1, loading.get("stave_ready{store=\"orders\"}"));
+        assertEquals(1, loading.get("stave_gets_operations_total{result=\"hit\",store=\"orders\"}"));
+
+        files.fail(GateDirectory.FileOp.OPEN, GateDirectory::segment, new IOException("unreadable"));
+        assertThrows(StoreIOException.class, store::stats);
+        Map<String, Double> failed = scrape();
+        assertEquals(1, failed.get("stave_live{store=\"orders\"}"));
+        assertEquals(0, failed.get("stave_ready{store=\"orders\"}"));
+        assertThrows(StoreFailedException.class, store::close);
     }
 
     @Test

@@ -177,16 +177,18 @@ public final class ImageSaver {
     }
 
     /** Whether {@link #catchUp} has tables to save. The keydir must be loaded. */
-public boolean isBehind() {
-saving.lock();
-try {
-return isWanted() && !policy().due(changes.getAsLong(), load.keydir().count(), true, 1).isEmpty();
-} finally {
-saving.unlock();
-}
-}
+    public boolean isBehind() {
+        saving.lock();
+        try {
+            return isWanted()
+                    && !policy().due(changes.getAsLong(), load.keydir().count(), true, 1)
+                            .isEmpty();
+        } finally {
+            saving.unlock();
+        }
+    }
 
-/** Waits for the keydir, and saves every table that is behind. There must be no concurrent writes. */
+    /** Waits for the keydir, and saves every table that is behind. There must be no concurrent writes. */
     public void catchUp() {
         load.await();
         while (saveDue(true)) {}

@@ -84,14 +84,14 @@ public final class Sealer {
     }
 
     /** Waits until the missing hints are rebuilt, or cannot be for now. */
-public void awaitHints() {
-Runnable rebuild = () -> {
-while (hints.rebuildNextMissing() == 0) {}
-};
-CompletableFuture.runAsync(rebuild, worker::executeOrRun).join();
-}
+    public void awaitHints() {
+        Runnable rebuild = () -> {
+            while (hints.rebuildNextMissing() == 0) {}
+        };
+        CompletableFuture.runAsync(rebuild, worker::executeOrRun).join();
+    }
 
-/** Stops rebuilding missing hints. */
+    /** Stops rebuilding missing hints. */
     public void stopRebuildingHints() {
         hints.end();
     }

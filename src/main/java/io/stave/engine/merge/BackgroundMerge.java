@@ -1,9 +1,5 @@
 package io.stave.engine.merge;
 
-import java.util.function.LongFunction;
-import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
-
 import io.stave.MergePlan;
 import io.stave.MergePolicy;
 import io.stave.Options;
@@ -29,8 +25,11 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs merges in the background according to the merge policy, on the {@code stave-merge} worker.
@@ -101,20 +100,23 @@ public final class BackgroundMerge {
 
     private volatile @Nullable PassObserver observer;
 
-/** Whether the last pass found nothing to merge. */
-private boolean idle;
+    /** Whether the last pass found nothing to merge. */
+    private boolean idle;
 
-/** Whether an open is waiting for the merges. */
-private boolean catchingUp;
+    /** Whether an open is waiting for the merges. */
+    private boolean catchingUp;
 
-/** Called on the worker after each successful pass. */
-interface PassObserver {
+    /** Called on the worker after each successful pass. */
+    interface PassObserver {
 
-/** Returns the maximum delay until the next pass in nanoseconds, or {@link Worker#UNTIL_WOKEN} to stop observing. */
-long afterPass(boolean idle);
-}
+        /**
+         * Returns the maximum delay until the next pass in nanoseconds, or {@link Worker#UNTIL_WOKEN} to stop
+         * observing.
+         */
+        long afterPass(boolean idle);
+    }
 
-/** Counts the worker's planning passes. Guarded by its own monitor. */
+    /** Counts the worker's planning passes. Guarded by its own monitor. */
     private static final class Passes {
         private long started;
         private long ended;
@@ -192,30 +194,30 @@ long afterPass(boolean idle);
     }
 
     /** Whether there is garbage to reclaim. The keydir must be loaded. Thread-safe. */
-boolean isDue() throws IOException {
-return policy.isAutomatic() && !inputs.forGarbage(policy, 1, id -> null).isEmpty();
-}
+    boolean isDue() throws IOException {
+        return policy.isAutomatic() && !inputs.forGarbage(policy, 1, id -> null).isEmpty();
+    }
 
-/** Sets the observer and schedules a pass. */
-void observe(PassObserver next) {
-observer = next;
-wakeToSweep();
-}
+    /** Sets the observer and schedules a pass. */
+    void observe(PassObserver next) {
+        observer = next;
+        wakeToSweep();
+    }
 
-/** Merges without throttling until no garbage is due or a round fails. */
-void catchUp() {
-Runnable rounds = () -> {
-catchingUp = true;
-try {
-while (work() == 0) {}
-} finally {
-catchingUp = false;
-}
-};
-CompletableFuture.runAsync(rounds, worker::executeOrRun).join();
-}
+    /** Merges without throttling until no garbage is due or a round fails. */
+    void catchUp() {
+        Runnable rounds = () -> {
+            catchingUp = true;
+            try {
+                while (work() == 0) {}
+            } finally {
+                catchingUp = false;
+            }
+        };
+        CompletableFuture.runAsync(rounds, worker::executeOrRun).join();
+    }
 
-/** Schedules a planning pass. Thread-safe. */
+    /** Schedules a planning pass. Thread-safe. */
     public void wake() {
         if (policy.isAutomatic()) {
             wakeToSweep();
@@ -328,15 +330,15 @@ CompletableFuture.runAsync(rounds, worker::executeOrRun).join();
     }
 
     private long notifyObserver() {
-PassObserver current = observer;
-long delay = current == null ? Worker.UNTIL_WOKEN : current.afterPass(idle);
-if (current != null && delay == Worker.UNTIL_WOKEN) {
-observer = null;
-}
-return delay;
-}
+        PassObserver current = observer;
+        long delay = current == null ? Worker.UNTIL_WOKEN : current.afterPass(idle);
+        if (current != null && delay == Worker.UNTIL_WOKEN) {
+            observer = null;
+        }
+        return delay;
+    }
 
-private long failed(Throwable failure) {
+    private long failed(Throwable failure) {
         // The advice in a StoreFullException is meant for a caller, and here there is none.
         Throwable cause = failure instanceof StoreFullException ? failure.getCause() : null;
         errorHandler.recoverable().failed(Work.MERGES, cause == null ? failure : cause);
@@ -345,12 +347,14 @@ private long failed(Throwable failure) {
         return wait;
     }
 
-    private long mergeOrWait() throws IOException { idle = !policy.isAutomatic();
+    private long mergeOrWait() throws IOException {
+        idle = !policy.isAutomatic();
         if (!policy.isAutomatic()) {
             return Worker.UNTIL_WOKEN;
         }
         wakeAfter = sizing.now() / WAKES_PER_SEGMENT;
-        long closedFor = untilAllowed(); if (closedFor > 0) {
+        long closedFor = untilAllowed();
+        if (closedFor > 0) {
             controller.suspend();
             return closedFor;
         }
@@ -366,7 +370,8 @@ private long failed(Throwable failure) {
                 .filter(exclusion -> exclusion.reason().equals(UNREADABLE))
                 .map(MergePlan.Exclusion::fileName)
                 .toList();
-        if (plan.isEmpty()) { idle = true;
+        if (plan.isEmpty()) {
+            idle = true;
             withoutGain.clear();
             return catchingUp ? Worker.UNTIL_WOKEN : Math.min(untilNextExclusionEnds(), reportConversion());
         }
@@ -388,8 +393,9 @@ private long failed(Throwable failure) {
     }
 
     /**
-     * Uses several threads for a catch-up, or if writers are throttled or have been since the last round began, unless disk space is too
-     * low for more than one. Each round ends the throttling for a moment, so the present state alone would mislead.
+     * Uses several threads for a catch-up, or if writers are throttled or have been since the last round began, unless
+     * disk space is too low for more than one. Each round ends the throttling for a moment, so the present state alone
+     * would mislead.
      */
     private int threads() throws IOException {
         boolean throttled = catchingUp || controller.engaged() || controller.totalNanos() != stalledAtLastRound;
@@ -415,11 +421,13 @@ private long failed(Throwable failure) {
     MergePlan choose(int threads) throws IOException {
         long now = clock.nanos();
         LongFunction<@Nullable String> refused = id -> {
-TemporaryExclusion refusal = exclusions.get(id);
-return refusal == null || refusal.until - now <= 0 ? null : refusal.reason;
-};
-// No open should wait for a whole store to be compressed or decompressed.
-return catchingUp ? inputs.forGarbage(policy, threads, refused) : inputs.forBackground(policy, threads, refused);
+            TemporaryExclusion refusal = exclusions.get(id);
+            return refusal == null || refusal.until - now <= 0 ? null : refusal.reason;
+        };
+        // No open should wait for a whole store to be compressed or decompressed.
+        return catchingUp
+                ? inputs.forGarbage(policy, threads, refused)
+                : inputs.forBackground(policy, threads, refused);
     }
 
     private void exclude(long id, String reason) {
@@ -443,10 +451,10 @@ return catchingUp ? inputs.forGarbage(policy, threads, refused) : inputs.forBack
     }
 
     /** Returns the nanoseconds until the merge window opens, or 0 if it is open or disk space is low. Thread-safe. */
-long untilAllowed() throws IOException {
-LocalTime from = policy.from();
-LocalTime until = policy.until();
-if (from == null || until == null || inputs.pressure() != DiskPressure.NONE) {
+    long untilAllowed() throws IOException {
+        LocalTime from = policy.from();
+        LocalTime until = policy.until();
+        if (from == null || until == null || inputs.pressure() != DiskPressure.NONE) {
             return 0;
         }
         return untilWindowOpens(from, until, LocalTime.ofInstant(wallClock.instant(), ZoneId.systemDefault()));

@@ -1,23 +1,23 @@
 package io.stave.engine.merge;
 
+import io.stave.StaveException;
+import io.stave.engine.common.StoreLog;
+import io.stave.engine.common.Worker;
+import io.stave.engine.disk.DiskPressure;
+import io.stave.engine.image.ImageSaver;
+import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.WritableFile;
+import io.stave.engine.log.Sealer;
+import io.stave.engine.log.WriteContext;
 import io.stave.engine.segments.ObsoleteFiles;
 import io.stave.engine.segments.Segment;
-import java.util.concurrent.TimeUnit;
-import io.stave.engine.common.Worker;
-import io.stave.engine.log.Sealer;
-import io.stave.engine.disk.DiskPressure;
-import io.stave.engine.log.WriteContext;
-import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.io.ReadableFile;
-import java.nio.ByteOrder;
-import io.stave.engine.common.StoreLog;
 import java.io.IOException;
-import io.stave.engine.io.WritableFile;
-import io.stave.engine.image.ImageSaver;
-import io.stave.StaveException;
-import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a store bounded if its processes exit before their background work is done: the keydir load with its cleanup,
@@ -45,7 +45,7 @@ public final class CatchUp {
     private final WriteContext store;
     private final StoreDirectory directory;
     private final Runnable awaitKeydir;
-private final BackgroundMerge merges;
+    private final BackgroundMerge merges;
     private final Sealer sealer;
     private final ImageSaver image;
     private final StoreLog logger;
@@ -67,7 +67,7 @@ private final BackgroundMerge merges;
         this.store = store;
         this.directory = store.directory();
         this.awaitKeydir = awaitKeydir;
-this.merges = merges;
+        this.merges = merges;
         this.sealer = sealer;
         this.image = image;
         this.logger = new StoreLog(directory.path());
@@ -80,7 +80,10 @@ this.merges = merges;
      */
     public void atOpen(boolean undecided) {
         try {
-            long sequence = store.segments().list().stream().mapToLong(Segment::maxSequence).max().orElse(0);
+            long sequence = store.segments().list().stream()
+                    .mapToLong(Segment::maxSequence)
+                    .max()
+                    .orElse(0);
             Backlog found = read();
             if (found != null && isOverdue(found)) {
                 if (run()) {
@@ -121,7 +124,7 @@ this.merges = merges;
     private boolean run() throws IOException {
         logger.debug("catching up on background work that earlier processes did not finish", null);
         awaitKeydir.run();
-merges.catchUp();
+        merges.catchUp();
         sealer.awaitHints();
         image.catchUp();
         return merges.untilAllowed() == 0;
@@ -157,8 +160,8 @@ merges.catchUp();
 
     private void write(Backlog backlog) throws IOException {
         if (store.errorHandler().failed()) {
- return;
-}
+            return;
+        }
         ByteBuffer bytes = ByteBuffer.allocate(Backlog.LENGTH).order(ByteOrder.LITTLE_ENDIAN);
         bytes.putLong(backlog.sequence).put((byte) (backlog.awaitsWindow ? 1 : 0));
         delete();

@@ -90,11 +90,14 @@ public final class MergeInputs {
     }
 
     /** Like {@link #forBackground}, but never just to change the encoding. */
-MergePlan forGarbage(MergePolicy policy, int threads, LongFunction<@Nullable String> refused) throws IOException {
-return MergePicker.next(candidates(refused), new MergePicker.Parameters(policy, sizing.minGarbage(), sizing.now(), threads, space.roomForCopies(), pressure()));
-}
+    MergePlan forGarbage(MergePolicy policy, int threads, LongFunction<@Nullable String> refused) throws IOException {
+        return MergePicker.next(
+                candidates(refused),
+                new MergePicker.Parameters(
+                        policy, sizing.minGarbage(), sizing.now(), threads, space.roomForCopies(), pressure()));
+    }
 
-/** Returns about one segment's worth of segments in the wrong encoding, as far as half of the free space allows. */
+    /** Returns about one segment's worth of segments in the wrong encoding, as far as half of the free space allows. */
     private List<Segment> nextToConvert(LongFunction<@Nullable String> refused) throws IOException {
         boolean compress = compression.compresses();
         List<Segment> waiting = unconverted(compress)

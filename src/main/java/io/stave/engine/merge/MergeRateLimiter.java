@@ -90,11 +90,11 @@ public final class MergeRateLimiter {
     }
 
     /** Returns a limiter that never pauses. */
-MergeRateLimiter unlimited() {
-return new MergeRateLimiter(MergePolicy.automatic(), latency, clock, () -> true, () -> true, pause);
-}
+    MergeRateLimiter unlimited() {
+        return new MergeRateLimiter(MergePolicy.automatic(), latency, clock, () -> true, () -> true, pause);
+    }
 
-/** Runs a round, which reports the bytes it reads and writes, and occasionally 0 during other work. */
+    /** Runs a round, which reports the bytes it reads and writes, and occasionally 0 during other work. */
     void during(Round round) throws IOException {
         begin();
         latency.merging(true);

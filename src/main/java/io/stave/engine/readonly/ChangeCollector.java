@@ -1,20 +1,19 @@
 package io.stave.engine.readonly;
 
-import io.stave.engine.keydir.KeySlice;
-import io.stave.engine.keydir.Fingerprint;
-import io.stave.engine.format.hint.HintVisitor;
-import io.stave.engine.keydir.Location;
-import io.stave.engine.segments.Segment;
 import io.stave.CorruptionException;
-import java.util.List;
-import io.stave.engine.read.ReadPath;
-import io.stave.engine.recovery.RecordLoader;
-import io.stave.engine.segments.SegmentVerifier;
+import io.stave.engine.format.hint.HintVisitor;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.io.MappedFile;
-import java.io.IOException;
+import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyHash;
-
+import io.stave.engine.keydir.KeySlice;
+import io.stave.engine.keydir.Location;
+import io.stave.engine.read.ReadPath;
+import io.stave.engine.recovery.RecordLoader;
+import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.SegmentVerifier;
+import java.io.IOException;
+import java.util.List;
 import org.agrona.collections.Long2LongHashMap;
 
 /**
@@ -61,7 +60,8 @@ final class ChangeCollector {
         this.overlay = overlay;
         this.gone = gone;
         // Not the view's version, which stays above the store's sequences after a rollback.
-        this.watermark = view.listed().stream().mapToLong(Segment::maxSequence).max().orElse(0);
+        this.watermark =
+                view.listed().stream().mapToLong(Segment::maxSequence).max().orElse(0);
         long keys = view.keydir().count();
         this.limit = Math.min(RefreshOverlay.MAX_KEYS, Math.max(MIN_LIMIT, keys / LIMIT_DIVISOR));
         gone.forEach(segment -> unresolved.put(segment.handle(), segment.liveBytes()));

@@ -1,47 +1,41 @@
 package io.stave.engine.readonly;
 
-import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.format.compression.Dictionary;
-import io.stave.engine.format.manifest.RetentionState;
-import io.stave.engine.segments.StoreFiles;
-
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
-import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.read.ReadPath;
-import io.stave.engine.recovery.RecordLoader;
+import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Advances a {@link ReadView} by reading only what is new: the rest of the log, and the outputs of merges. This applies if the store descends from the state that the view shows.
+ * Advances a {@link ReadView} by reading only what is new: the rest of the log, and the outputs of merges. This applies
+ * if the store descends from the state that the view shows.
  *
  * <p>{@link #plan} only reads. {@link #apply} then publishes all changes atomically.
  */
 final class IncrementalRefresh {
 
-    
-
     private final StoreDirectory directory;
     private final KeyHash hash;
     private final LogTailer log;
     private final ReadPath reads;
-private final ReadView view;
+    private final ReadView view;
     private final Manifest manifest;
     private final Map<Long, ListedSegment> listed;
 
@@ -49,26 +43,31 @@ private final ReadView view;
     private final List<UnsealedSegment> unsealedSegments = new ArrayList<>();
     private final RefreshOverlay overlay;
 
-/** The sealed segments that the view has no part of. */
-private final List<Segment> added = new ArrayList<>();
+    /** The sealed segments that the view has no part of. */
+    private final List<Segment> added = new ArrayList<>();
 
-/** The view's segments that are no longer listed. */
-private final List<Segment> gone;
+    /** The view's segments that are no longer listed. */
+    private final List<Segment> gone;
 
     /** A segment whose visible part grows to {@code end}, read through {@code mapping}. */
     private record Tail(UnsealedSegment segment, Mapping mapping, long end) {}
 
-/** A tail that has been read. */
-private record Step(Tail tail, long firstSequence, long lastSequence, long tombstoneBytes) {}
+    /** A tail that has been read. */
+    private record Step(Tail tail, long firstSequence, long lastSequence, long tombstoneBytes) {}
 
-    IncrementalRefresh(StoreDirectory directory, KeyHash hash, LogTailer log, ReadPath reads, ReadView view, Manifest manifest) {
+    IncrementalRefresh(
+            StoreDirectory directory, KeyHash hash, LogTailer log, ReadPath reads, ReadView view, Manifest manifest) {
         this.directory = directory;
         this.hash = hash;
-        this.log = log; this.reads = reads;
+        this.log = log;
+        this.reads = reads;
         this.view = view;
         this.manifest = manifest;
-        this.listed = byId(manifest); this.overlay = new RefreshOverlay(view.memory());
-this.gone = view.listed().stream().filter(segment -> !listed.containsKey(segment.id())).toList();
+        this.listed = byId(manifest);
+        this.overlay = new RefreshOverlay(view.memory());
+        this.gone = view.listed().stream()
+                .filter(segment -> !listed.containsKey(segment.id()))
+                .toList();
     }
 
     private static Map<Long, ListedSegment> byId(Manifest manifest) {
@@ -91,51 +90,52 @@ this.gone = view.listed().stream().filter(segment -> !listed.containsKey(segment
      */
     boolean plan(MappedSegments mappedSegments) throws IOException {
         if (manifestChanged() && !descendsFromView()) {
-return false;
-}
-List<Tail> tails = pin(mappedSegments);
-if (!gone.isEmpty()) {
-view.load().await(); // it counts their live bytes, and may read their mappings
-}
-boolean planned = false;
-try {
-ChangeCollector changes = new ChangeCollector(hash, reads, view, gone, overlay);
-for (Segment segment : added) {
-segment.addTombstone(changes.addAll(segment));
-}
-for (Tail tail : tails) {
-steps.add(replay(tail, changes));
-}
-planned = changes.deleteDropped();
-return planned;
-} catch (ChangeCollector.TooManyChanges e) {
-return false;
-} finally {
-if (!planned) {
-overlay.release();
-}
-}
-}
+            return false;
+        }
+        List<Tail> tails = pin(mappedSegments);
+        if (!gone.isEmpty()) {
+            view.load().await(); // it counts their live bytes, and may read their mappings
+        }
+        boolean planned = false;
+        try {
+            ChangeCollector changes = new ChangeCollector(hash, reads, view, gone, overlay);
+            for (Segment segment : added) {
+                segment.addTombstone(changes.addAll(segment));
+            }
+            for (Tail tail : tails) {
+                steps.add(replay(tail, changes));
+            }
+            planned = changes.deleteDropped();
+            return planned;
+        } catch (ChangeCollector.TooManyChanges e) {
+            return false;
+        } finally {
+            if (!planned) {
+                overlay.release();
+            }
+        }
+    }
 
-/** Maps all new data before any is read, so that later merges cannot interfere. */
-private List<Tail> pin(MappedSegments mappedSegments) throws IOException {
-if (manifestChanged()) {
-findSegments(mappedSegments);
-} else {
-unsealedSegments.addAll(view.unsealed());
-}
-List<UnsealedSegment> unsealed = unsealed();
-long[] ends = log.ends(unsealed, manifest, false);
-List<Tail> tails = new ArrayList<>();
-for (UnsealedSegment segment : unsealedSegments) {
-ListedSegment entry = entry(segment);
-long end = entry.isSealed() ? entry.length() : ends[unsealed.indexOf(segment)];
-if (end > segment.shown()) {
-tails.add(new Tail(segment, entry.isSealed() ? mappedSegments.pin(entry) : mappedSegments.pin(segment, end), end));
-}
-}
-return tails;
-}
+    /** Maps all new data before any is read, so that later merges cannot interfere. */
+    private List<Tail> pin(MappedSegments mappedSegments) throws IOException {
+        if (manifestChanged()) {
+            findSegments(mappedSegments);
+        } else {
+            unsealedSegments.addAll(view.unsealed());
+        }
+        List<UnsealedSegment> unsealed = unsealed();
+        long[] ends = log.ends(unsealed, manifest, false);
+        List<Tail> tails = new ArrayList<>();
+        for (UnsealedSegment segment : unsealedSegments) {
+            ListedSegment entry = entry(segment);
+            long end = entry.isSealed() ? entry.length() : ends[unsealed.indexOf(segment)];
+            if (end > segment.shown()) {
+                tails.add(new Tail(
+                        segment, entry.isSealed() ? mappedSegments.pin(entry) : mappedSegments.pin(segment, end), end));
+            }
+        }
+        return tails;
+    }
 
     private List<UnsealedSegment> unsealed() {
         return unsealedSegments.stream()
@@ -148,69 +148,71 @@ return tails;
     }
 
     /** Whether only writes, merges and restarts lead from the view to the new MANIFEST, and no repair or rollback. */
-private boolean descendsFromView() throws IOException {
-Manifest before = view.manifest();
-if (manifest.generation() < before.generation()
-|| !manifest.secret().equals(before.secret())
-|| manifest.history().idAt(view.version()) != before.history().idAt(view.version())
-|| !view.listed().stream().allMatch(this::isKeptOrMerged)) {
-return false;
-}
-RetentionState retention = manifest.retention();
-if (retention == null) {
-// Written by a repair, or by a release that does not record what its merges drop.
-return gone.isEmpty() && manifest.segments().stream().noneMatch(this::isNewAndSealed);
-}
-// The first open after a repair restarts retention at the current sequence.
-boolean restarted = manifest.history().idAt(Long.MAX_VALUE) != before.history().idAt(Long.MAX_VALUE);
-return !(restarted && retention.from() >= view.version() && directory.exists(StoreFiles.QUARANTINE));
-}
+    private boolean descendsFromView() throws IOException {
+        Manifest before = view.manifest();
+        if (manifest.generation() < before.generation()
+                || !manifest.secret().equals(before.secret())
+                || manifest.history().idAt(view.version()) != before.history().idAt(view.version())
+                || !view.listed().stream().allMatch(this::isKeptOrMerged)) {
+            return false;
+        }
+        RetentionState retention = manifest.retention();
+        if (retention == null) {
+            // Written by a repair, or by a release that does not record what its merges drop.
+            return gone.isEmpty() && manifest.segments().stream().noneMatch(this::isNewAndSealed);
+        }
+        // The first open after a repair restarts retention at the current sequence.
+        boolean restarted =
+                manifest.history().idAt(Long.MAX_VALUE) != before.history().idAt(Long.MAX_VALUE);
+        return !(restarted && retention.from() >= view.version() && directory.exists(StoreFiles.QUARANTINE));
+    }
 
-private boolean isKeptOrMerged(Segment segment) {
-ListedSegment now = listed.get(segment.id());
-if (now == null) {
-return segment.maxSequence() <= manifest.history().last();
-}
-return segment.state() == Segment.State.SEALED
-? now.isSealed() && now.digest() == segment.digest()
-: !now.isSealed() || now.length() >= segment.length();
-}
+    private boolean isKeptOrMerged(Segment segment) {
+        ListedSegment now = listed.get(segment.id());
+        if (now == null) {
+            return segment.maxSequence() <= manifest.history().last();
+        }
+        return segment.state() == Segment.State.SEALED
+                ? now.isSealed() && now.digest() == segment.digest()
+                : !now.isSealed() || now.length() >= segment.length();
+    }
 
-private boolean isNewAndSealed(ListedSegment entry) {
-return entry.isSealed() && view.segments().unreplaced((int) entry.id()) == null;
-}
+    private boolean isNewAndSealed(ListedSegment entry) {
+        return entry.isSealed() && view.segments().unreplaced((int) entry.id()) == null;
+    }
 
-private void findSegments(MappedSegments mappedSegments) throws IOException {
-if (manifest.hasCompressedSegments()) {
-Dictionary.requireLibrary(directory.path() + " has compressed segments");
-}
-Map<Long, UnsealedSegment> followed = new HashMap<>();
-view.unsealed().forEach(segment -> followed.put(segment.id(), segment));
-for (ListedSegment entry : manifest.segments()) {
-UnsealedSegment known = followed.get(entry.id());
-if (isNewAndSealed(entry)) {
-added.add(Segment.sealed(directory, entry, mappedSegments.pin(entry)));
-} else if (known != null) {
-unsealedSegments.add(known);
-} else if (!entry.isSealed()) {
-try (ReadableFile file = directory.open(SegmentNames.segment(entry.id()))) {
-unsealedSegments.add(new UnsealedSegment(SegmentHeader.read(file, entry.storeId(), entry.id())));
-}
-}
-}
-}
+    private void findSegments(MappedSegments mappedSegments) throws IOException {
+        if (manifest.hasCompressedSegments()) {
+            Dictionary.requireLibrary(directory.path() + " has compressed segments");
+        }
+        Map<Long, UnsealedSegment> followed = new HashMap<>();
+        view.unsealed().forEach(segment -> followed.put(segment.id(), segment));
+        for (ListedSegment entry : manifest.segments()) {
+            UnsealedSegment known = followed.get(entry.id());
+            if (isNewAndSealed(entry)) {
+                added.add(Segment.sealed(directory, entry, mappedSegments.pin(entry)));
+            } else if (known != null) {
+                unsealedSegments.add(known);
+            } else if (!entry.isSealed()) {
+                try (ReadableFile file = directory.open(SegmentNames.segment(entry.id()))) {
+                    unsealedSegments.add(new UnsealedSegment(SegmentHeader.read(file, entry.storeId(), entry.id())));
+                }
+            }
+        }
+    }
 
-private Step replay(Tail tail, ChangeCollector changes) throws IOException {
-long[] tombstoneBytes = new long[1];
-int handle = (int) tail.segment.id();
-ScanResult result = log.replay(tail.segment, tail.mapping, tail.end, record -> tombstoneBytes[0] += changes.add(handle, record));
-long last = Math.max(tail.segment.lastPublished(), result.maxSequence());
-return new Step(tail, result.minSequence(), last, tombstoneBytes[0]);
-}
+    private Step replay(Tail tail, ChangeCollector changes) throws IOException {
+        long[] tombstoneBytes = new long[1];
+        int handle = (int) tail.segment.id();
+        ScanResult result = log.replay(
+                tail.segment, tail.mapping, tail.end, record -> tombstoneBytes[0] += changes.add(handle, record));
+        long last = Math.max(tail.segment.lastPublished(), result.maxSequence());
+        return new Step(tail, result.minSequence(), last, tombstoneBytes[0]);
+    }
 
-boolean hasChanges() {
-return !steps.isEmpty() || !added.isEmpty() || !gone.isEmpty();
-}
+    boolean hasChanges() {
+        return !steps.isEmpty() || !added.isEmpty() || !gone.isEmpty();
+    }
 
     /**
      * Publishes all changes atomically and returns the new view.
@@ -218,42 +220,42 @@ return !steps.isEmpty() || !added.isEmpty() || !gone.isEmpty();
      * @param retire runs a task once all current readers have left; used to release replaced mappings
      */
     ReadView apply(Consumer<Runnable> retire) {
-long version = view.version();
-// Until the keydir is updated, ordered reads need the keys of both inputs and outputs.
-for (Segment segment : added) {
-view.segments().add(segment);
-version = Math.max(version, segment.maxSequence());
-}
+        long version = view.version();
+        // Until the keydir is updated, ordered reads need the keys of both inputs and outputs.
+        for (Segment segment : added) {
+            view.segments().add(segment);
+            version = Math.max(version, segment.maxSequence());
+        }
         for (Step step : steps) {
             extendSegment(step, retire);
             step.tail.segment.publish(step.tail.end, step.lastSequence);
             version = Math.max(version, step.lastSequence);
         }
-        
+
         if (overlay.count() > 0) {
             reads.publish(new ReadPath.View(overlay, view.keydir(), view.segments()));
             overlay.applyTo(view.keydir(), view.segments());
             reads.publish(new ReadPath.View(null, view.keydir(), view.segments()));
         }
         overlay.release();
-if (manifestChanged()) {
-removeGone(retire);
-updateSegmentStates();
-}
-return new ReadView(manifest, view.memory(), view.load(), view.segments(), unsealed(), version);
+        if (manifestChanged()) {
+            removeGone(retire);
+            updateSegmentStates();
+        }
+        return new ReadView(manifest, view.memory(), view.load(), view.segments(), unsealed(), version);
     }
 
-private void removeGone(Consumer<Runnable> retire) {
-LiveSegments segments = view.segments();
-segments.swap(gone, List.of());
-for (Segment segment : gone) {
-segment.hint().close();
-retire.accept(() -> {
-segments.remove(segment);
-segment.mapping().release();
-});
-}
-}
+    private void removeGone(Consumer<Runnable> retire) {
+        LiveSegments segments = view.segments();
+        segments.swap(gone, List.of());
+        for (Segment segment : gone) {
+            segment.hint().close();
+            retire.accept(() -> {
+                segments.remove(segment);
+                segment.mapping().release();
+            });
+        }
+    }
 
     /** Installs the longer mapping before any location that needs it is published. */
     private void extendSegment(Step step, Consumer<Runnable> retire) {

@@ -1,9 +1,8 @@
 package io.stave.engine.readonly;
 
-import io.stave.engine.format.manifest.Manifest;
-
 import io.stave.CorruptionException;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.MappedFile;
@@ -36,10 +35,14 @@ final class MappedSegments implements AutoCloseable {
     }
 
     /**
- * Reuses a sealed segment's mapping, unless a rollback has given its id to another file. Ownership is not transferred.
- */
-void reuse(Segment segment, Manifest manifest) {
-if (segment.state() == Segment.State.SEALED && manifest.segment(segment.id()).filter(listed -> listed.digest() == segment.digest()).isPresent()) {
+     * Reuses a sealed segment's mapping, unless a rollback has given its id to another file. Ownership is not
+     * transferred.
+     */
+    void reuse(Segment segment, Manifest manifest) {
+        if (segment.state() == Segment.State.SEALED
+                && manifest.segment(segment.id())
+                        .filter(listed -> listed.digest() == segment.digest())
+                        .isPresent()) {
             sealed.put(segment.id(), segment.mapping());
         }
     }

@@ -16,7 +16,8 @@ import java.util.Set;
  * The state that a read-only store exposes, which is the writer's state as of some fsync. It consists of the sealed
  * segments of one MANIFEST and a gapless synced prefix of the unsealed ones.
  *
- * <p>An {@link IncrementalRefresh} derives the next view, sharing the keydir and segments. A {@link FullRefresh} loads new ones.
+ * <p>An {@link IncrementalRefresh} derives the next view, sharing the keydir and segments. A {@link FullRefresh} loads
+ * new ones.
  *
  * @param manifest the MANIFEST that the view is based on
  * @param memory the allocator of the keydir's tables
@@ -30,11 +31,20 @@ record ReadView(
         Manifest manifest,
         KeydirMemory memory,
         KeydirLoad load,
-        LiveSegments segments, List<Segment> listed, List<UnsealedSegment> unsealed, long version) {
+        LiveSegments segments,
+        List<Segment> listed,
+        List<UnsealedSegment> unsealed,
+        long version) {
 
-ReadView(Manifest manifest, KeydirMemory memory, KeydirLoad load, LiveSegments segments, List<UnsealedSegment> unsealed, long version) {
-this(manifest, memory, load, segments, segments.list(), unsealed, version);
-}
+    ReadView(
+            Manifest manifest,
+            KeydirMemory memory,
+            KeydirLoad load,
+            LiveSegments segments,
+            List<UnsealedSegment> unsealed,
+            long version) {
+        this(manifest, memory, load, segments, segments.list(), unsealed, version);
+    }
 
     /**
      * Returns this view with a version of at least {@code shown}. The version must not go backward when a merge drops
@@ -60,7 +70,8 @@ this(manifest, memory, load, segments, segments.list(), unsealed, version);
     }
 
     /** Excludes replaced segments, whose mappings have been retired. */
-List<Mapping> mappings() { return segments.list().stream().map(Segment::mapping).toList();
+    List<Mapping> mappings() {
+        return segments.list().stream().map(Segment::mapping).toList();
     }
 
     /** The mappings that {@code next} does not use. */

@@ -326,16 +326,16 @@ public final class SecondaryStore {
     }
 
     private boolean apply(IncrementalRefresh refresh, Manifest manifest) {
-long before = view.version();
-RetentionState retention = manifest.retention();
-if (retention != null) {
-completeFrom = retention.from();
-}
-halfRefreshed = true;
-refreshed = true;
-view = includeDroppedDeletes(refresh.apply(reclaimer::retire));
-halfRefreshed = false;
-return refresh.hasChanges() || view.version() != before;
+        long before = view.version();
+        RetentionState retention = manifest.retention();
+        if (retention != null) {
+            completeFrom = retention.from();
+        }
+        halfRefreshed = true;
+        refreshed = true;
+        view = includeDroppedDeletes(refresh.apply(reclaimer::retire));
+        halfRefreshed = false;
+        return refresh.hasChanges() || view.version() != before;
     }
 
     private boolean replace(ReadView shown, ReadView loaded) {
@@ -423,9 +423,12 @@ return refresh.hasChanges() || view.version() != before;
 
     public Stats stats() {
         ensureOpen();
-        firstLoad.await(); return peekStats(); }
+        firstLoad.await();
+        return peekStats();
+    }
 
-public Stats peekStats() { ensureOpen();
+    public Stats peekStats() {
+        ensureOpen();
         ReadView shown = view;
         return stats.of(shown.keydir(), shown.segments(), shown.version());
     }

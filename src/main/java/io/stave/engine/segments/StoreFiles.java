@@ -26,9 +26,9 @@ public final class StoreFiles {
     public static final String OLD_KEYDIR = "KEYDIR";
 
     /** The subdirectory in which a repair keeps the files that it replaces. */
-public static final String QUARANTINE = "quarantine";
+    public static final String QUARANTINE = "quarantine";
 
-private StoreFiles() {}
+    private StoreFiles() {}
 
     /**
      * Checks that a directory without a MANIFEST holds no data files. If it does, a store has lost its MANIFEST, and

@@ -4,9 +4,10 @@ import io.stave.Distribution;
 import io.stave.RecoveryReport;
 import io.stave.SegmentStats;
 import io.stave.Stats;
+import io.stave.Stave;
+import io.stave.StoreClosedException;
 import io.stave.StoreHealth;
 import io.stave.server.replica.Replica;
-import io.stave.server.service.ServiceException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
@@ -28,10 +29,8 @@ final class NodeStats {
 
     // Guarded by this.
 
-    /**
-     * The statistics of the stores that were open at the last call. The recovery report identifies one open of a store.
-     */
-    private IdentityHashMap<RecoveryReport, Stats> latest = new IdentityHashMap<>();
+    /** The statistics of the stores that were open at the last call. */
+    private IdentityHashMap<Stave, Stats> latest = new IdentityHashMap<>();
 
     /** The accumulated counters of closed stores; null if there are none. */
     private @Nullable Stats ended;
@@ -47,12 +46,12 @@ final class NodeStats {
 
     /** The aggregated statistics; null if no store is open. */
     synchronized @Nullable Stats get() {
-        IdentityHashMap<RecoveryReport, Stats> open = new IdentityHashMap<>();
+        IdentityHashMap<Stave, Stats> open = new IdentityHashMap<>();
         for (Replica replica : replicas.get()) {
             try {
-                Stats stats = replica.stats();
-                open.put(stats.recovery(), stats);
-            } catch (ServiceException e) {
+                Stave store = replica.store();
+                open.put(store, store.peekStats());
+            } catch (StoreClosedException e) {
                 // The store is being reopened.
             }
         }

@@ -55,7 +55,7 @@ public final class LocalReplica extends AbstractReplica {
         Stave opened = opener.get();
         try {
             long inherited = ReplicaState.of(opened).inherited();
-            nextVersion = inherited == 0 ? 0 : inherited + opened.stats().lastVersion() + 1;
+            nextVersion = inherited == 0 ? 0 : inherited + opened.peekStats().lastVersion() + 1;
             versionOffset = inherited;
         } catch (RuntimeException e) {
             opened.close();

@@ -1,35 +1,35 @@
 package io.stave.engine.merge;
 
-import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.Background;
-import io.stave.engine.format.image.KeydirImage;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Durability;
 import io.stave.MergePolicy;
-import io.stave.engine.common.EngineSettings;
-import java.nio.file.Path;
+import io.stave.Options;
+import io.stave.Stave;
+import io.stave.StaveException;
 import io.stave.engine.Engine;
-import io.stave.engine.support.QuietLog;
-import io.stave.engine.model.SimulatedProcess;
+import io.stave.engine.common.EngineSettings;
+import io.stave.engine.format.image.KeydirImage;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.keydir.CompactKeydir;
-import org.junit.jupiter.api.Test;
-import java.time.LocalDateTime;
-import org.junit.jupiter.api.io.TempDir;
-import java.time.InstantSource;
-import java.io.IOException;
-import java.time.LocalTime;
-import io.stave.StaveException;
-import java.time.ZoneId;
-import java.nio.file.Files;
-import org.junit.jupiter.api.extension.ExtendWith;
-import io.stave.Durability;
-import io.stave.Stave;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-
-import io.stave.Options;
+import io.stave.engine.model.SimulatedProcess;
+import io.stave.engine.support.Background;
+import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
+import io.stave.engine.support.QuietLog;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests stores whose processes exit before their background work is done. */
 @ExtendWith(QuietLog.class)
@@ -38,7 +38,8 @@ class CatchUpTest {
     /** So slow that no background round ever ends. */
     private static final MergePolicy STALLED = MergePolicy.automatic().bytesPerSecond(1);
 
-    private static final Options OPTIONS = Options.defaults().durability(Durability.OS).mergePolicy(STALLED);
+    private static final Options OPTIONS =
+            Options.defaults().durability(Durability.OS).mergePolicy(STALLED);
     private static final int RUNS = 3 * CatchUp.MAX_SEGMENTS;
     private static final int VALUE_LENGTH = 100_000;
     private static final byte[] KEY = {1};
@@ -105,7 +106,9 @@ class CatchUpTest {
     }
 
     private static InstantSource at(int hour) {
-        return InstantSource.fixed(LocalDateTime.of(2030, 1, 1, hour, 0).atZone(ZoneId.systemDefault()).toInstant());
+        return InstantSource.fixed(LocalDateTime.of(2030, 1, 1, hour, 0)
+                .atZone(ZoneId.systemDefault())
+                .toInstant());
     }
 
     @Test

@@ -1,61 +1,60 @@
 package io.stave.engine.readonly;
 
-import org.junit.jupiter.api.Tag;
-
-import io.stave.engine.support.GateDirectory;
-import io.stave.MergePolicy;
-import org.junit.jupiter.api.condition.OS;
-import io.stave.engine.common.EngineSettings;
-import java.nio.file.Path;
-import io.stave.engine.Engine;
-import io.stave.engine.support.QuietLog;
-import io.stave.WriteOptions;
-import org.junit.jupiter.params.provider.MethodSource;
-import io.stave.engine.model.SimulatedProcess;
-import java.util.Map;
-import java.util.ArrayList;
-import java.time.Instant;
-import io.stave.engine.repair.Repair;
-import io.stave.ReadOnlyStave;
-import java.util.Random;
-import io.stave.SegmentStats;
-import java.util.List;
-import java.util.TreeMap;
-import io.stave.engine.io.ReadOnlyDirectory;
-import io.stave.Range;
-import org.junit.jupiter.params.provider.ValueSource;
-import io.stave.engine.io.SimulatedDirectory;
-import java.util.stream.LongStream;
-import org.junit.jupiter.api.Test;
-import io.stave.Stats;
-import org.junit.jupiter.api.condition.DisabledOnOs;
-import org.junit.jupiter.api.io.TempDir;
-import io.stave.engine.ReadOnlyEngine;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.stave.Batch;
-import io.stave.StoreIOException;
-import java.io.IOException;
-import java.time.Duration;
-import io.stave.TestDepth;
-import io.stave.Changes;
-import java.util.concurrent.atomic.AtomicLong;
-import io.stave.engine.keydir.KeyDirectory;
-import java.nio.file.Files;
-import org.junit.jupiter.api.extension.ExtendWith;
-import io.stave.Durability;
-import io.stave.Stave;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-
-import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Batch;
 import io.stave.Change;
+import io.stave.Changes;
+import io.stave.Durability;
 import io.stave.Entry;
+import io.stave.MergePolicy;
 import io.stave.Options;
+import io.stave.Range;
+import io.stave.ReadOnlyStave;
+import io.stave.SegmentStats;
+import io.stave.Stats;
+import io.stave.Stave;
+import io.stave.StoreIOException;
+import io.stave.TestDepth;
+import io.stave.WriteOptions;
+import io.stave.engine.Engine;
+import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.common.EngineSettings;
+import io.stave.engine.io.ReadOnlyDirectory;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.keydir.KeyDirectory;
+import io.stave.engine.model.SimulatedProcess;
+import io.stave.engine.repair.Repair;
+import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
+import io.stave.engine.support.QuietLog;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a refresh after merges and restarts reads only what is new, and ends where a new reader starts. */
 @ExtendWith(QuietLog.class)
@@ -83,7 +82,7 @@ class IncrementalRefreshTest {
     }
 
     @Tag("proof")
-@ParameterizedTest
+    @ParameterizedTest
     @MethodSource("seeds")
     void refreshedReaderMatchesANewOneAndKeepsItsKeydir(long seed) throws IOException {
         Random random = new Random(seed);
@@ -103,7 +102,10 @@ class IncrementalRefreshTest {
                 if (choice < 9) {
                     write(writer, random);
                 } else if (choice < 14) {
-                    writer.merge(writer.stats().segments().stream().map(SegmentStats::id).filter(id -> choice == 9 || random.nextBoolean()).toList());
+                    writer.merge(writer.stats().segments().stream()
+                            .map(SegmentStats::id)
+                            .filter(id -> choice == 9 || random.nextBoolean())
+                            .toList());
                 } else if (choice < 16) {
                     if (choice == 14) {
                         writer.close();
@@ -157,7 +159,9 @@ class IncrementalRefreshTest {
         }
         Stats stats = reader.stats();
         lines.add(stats.keys() + " keys");
-        stats.segments().forEach(each -> lines.add(each.fileName() + " " + each.state() + " " + each.liveBytes() + "/" + each.length()));
+        stats.segments()
+                .forEach(each ->
+                        lines.add(each.fileName() + " " + each.state() + " " + each.liveBytes() + "/" + each.length()));
         return lines;
     }
 
@@ -193,7 +197,10 @@ class IncrementalRefreshTest {
             int mappings = files.mappings();
             try (Stave writer = Stave.open(path, large)) {
                 writer.delete(key(7));
-                writer.merge(writer.stats().segments().stream().map(SegmentStats::id).skip(1).toList());
+                writer.merge(writer.stats().segments().stream()
+                        .map(SegmentStats::id)
+                        .skip(1)
+                        .toList());
             }
             int opens = files.count(FileOp.OPEN, name -> name.startsWith(FIRST));
 
@@ -256,7 +263,11 @@ class IncrementalRefreshTest {
     private String putInNewSegment(int key, int length) {
         try (Stave writer = Stave.open(path, options)) {
             long version = writer.put(key(key), new byte[length]);
-            return writer.stats().segments().stream().filter(segment -> segment.maxVersion() == version).findFirst().orElseThrow().fileName();
+            return writer.stats().segments().stream()
+                    .filter(segment -> segment.maxVersion() == version)
+                    .findFirst()
+                    .orElseThrow()
+                    .fileName();
         }
     }
 

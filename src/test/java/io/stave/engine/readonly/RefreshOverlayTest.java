@@ -25,22 +25,23 @@ class RefreshOverlayTest {
 
     private record Key(long high, int low) {}
 
-    private final RefreshOverlay overlay = new RefreshOverlay(new KeydirMemory(new SimulatedDirectory(), Runnable::run));
+    private final RefreshOverlay overlay =
+            new RefreshOverlay(new KeydirMemory(new SimulatedDirectory(), Runnable::run));
     private static final KeySlice NO_KEY = new KeySlice();
 
     private final Location location = new Location();
 
     private long sequence;
 
-private void put(long high, int low, int segment, int offset, int length, int flags) {
-overlay.offer(high, low, ++sequence, segment, Location.pack(offset, length, flags));
-}
+    private void put(long high, int low, int segment, int offset, int length, int flags) {
+        overlay.offer(high, low, ++sequence, segment, Location.pack(offset, length, flags));
+    }
 
-private void delete(long high, int low) {
-overlay.offer(high, low, ++sequence, 0, RefreshOverlay.DELETED);
-}
+    private void delete(long high, int low) {
+        overlay.offer(high, low, ++sequence, 0, RefreshOverlay.DELETED);
+    }
 
-private static String text(Location at) {
+    private static String text(Location at) {
         return at.toString();
     }
 
