@@ -1,22 +1,23 @@
 package io.stave.crash.scale;
 
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.stave.crashtest.runner.Scratch;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Map;
 import java.util.List;
-import io.stave.crashtest.runner.Scratch;
-import java.io.IOException;
-import static org.junit.jupiter.api.Assertions.assertEquals;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 
 /**
- * Checks that a client's longest wait does not grow with the data. Run on demand and not by the build: {@code mvn verify
- * -Dcampaign=ScaleCampaign}.
+ * Checks that a client's longest wait does not grow with the data. Run on demand and not by the build: {@code mvn
+ * verify -Dcampaign=ScaleCampaign}.
  *
- * <p>{@code -Dstave.scale.keys=} lists the key counts, smallest first, {@code -Dstave.scale.bytes=} sets the value size,
- * and {@code -Dstave.crash.release=} names a server jar to run instead of this build.
+ * <p>{@code -Dstave.scale.keys=} lists the key counts, smallest first, {@code -Dstave.scale.bytes=} sets the value
+ * size, and {@code -Dstave.crash.release=} names a server jar to run instead of this build.
  */
 class ScaleCampaign {
 
@@ -36,12 +37,16 @@ class ScaleCampaign {
     private static void compareSizes(boolean cluster) throws Exception {
         Map<String, Duration> baseline = new HashMap<>();
         List<String> grown = new ArrayList<>();
-        int[] sizes = Stream.of(System.getProperty("stave.scale.keys", "1000000,10000000").split(",")).mapToInt(Integer::parseInt).toArray();
+        int[] sizes = Stream.of(System.getProperty("stave.scale.keys", "1000000,10000000")
+                        .split(","))
+                .mapToInt(Integer::parseInt)
+                .toArray();
         for (int keys : sizes) {
             run(cluster, keys).forEach((event, wait) -> {
                 Duration first = baseline.computeIfAbsent(event, unused -> wait);
                 if (wait.compareTo(first.plus(TOLERANCE)) > 0) {
-                    grown.add(event + ": from " + first.toMillis() + " to " + wait.toMillis() + " ms with " + keys + " keys");
+                    grown.add(event + ": from " + first.toMillis() + " to " + wait.toMillis() + " ms with " + keys
+                            + " keys");
                 }
             });
         }

@@ -1,21 +1,21 @@
 package io.stave.crash.scale;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
 import io.stave.crash.support.ServerConnection;
-import java.util.concurrent.ExecutorService;
+import io.stave.crash.support.ServerConnection.Response;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.Future;
-import java.time.Duration;
-import java.util.HashMap;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.io.IOException;
+import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-
-import io.stave.crash.support.ServerConnection.Response;
 
 /**
  * Steady reads and writes of random keys on all nodes in service. A failed request is retried on any node, and its wait
@@ -67,7 +67,9 @@ final class ScaleClients implements AutoCloseable {
         }
     }
 
-    private static boolean send(ScaleNode node, String key, boolean writes, Map<ScaleNode, ServerConnection> connections) throws IOException {
+    private static boolean send(
+            ScaleNode node, String key, boolean writes, Map<ScaleNode, ServerConnection> connections)
+            throws IOException {
         if (!node.inService) {
             return false;
         }
@@ -78,7 +80,8 @@ final class ScaleClients implements AutoCloseable {
                 connections.put(node, to);
                 Response unused = to.call("INFO"); // as client libraries do
             }
-            Response response = to.call(writes ? to.put(key, new byte[ScaleData.VALUE_BYTES], Long.MAX_VALUE, false) : to.get(key));
+            Response response =
+                    to.call(writes ? to.put(key, new byte[ScaleData.VALUE_BYTES], Long.MAX_VALUE, false) : to.get(key));
             assertFalse(response.isNothing(), () -> key + " is missing on " + node.data);
             return response.isDone();
         } catch (IOException e) {

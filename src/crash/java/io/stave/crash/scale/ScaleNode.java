@@ -1,26 +1,26 @@
 package io.stave.crash.scale;
 
-import io.stave.crash.support.ServerConnection;
-import org.jspecify.annotations.Nullable;
-import java.util.ArrayList;
-import java.nio.file.StandardOpenOption;
-import io.stave.server.cluster.NetworkTest;
-import java.util.List;
-import java.util.function.BooleanSupplier;
-import java.nio.file.Path;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.time.Duration;
-import java.nio.file.Files;
-import java.net.InetSocketAddress;
-import java.io.IOException;
-import java.util.concurrent.TimeUnit;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.crash.support.ServerConnection;
 import io.stave.crash.support.ServerConnection.Request;
 import io.stave.crashtest.runner.Jvm;
 import io.stave.server.Main;
+import io.stave.server.cluster.NetworkTest;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** A server process on the loopback interface. */
 final class ScaleNode implements AutoCloseable {
@@ -31,7 +31,8 @@ final class ScaleNode implements AutoCloseable {
     /** Undoes the tuning for short-lived processes. */
     private static final List<String> JVM_OPTIONS = List.of("-Xmx768m", "-XX:TieredStopAtLevel=4");
 
-    private static final String RELEASE = System.getProperty("stave.crash.release", System.getProperty("java.class.path"));
+    private static final String RELEASE =
+            System.getProperty("stave.crash.release", System.getProperty("java.class.path"));
 
     final Path data;
     final String address = "127.0.0.1:" + NetworkTest.freePort();
@@ -68,7 +69,9 @@ final class ScaleNode implements AutoCloseable {
     void await(String what, BooleanSupplier condition) throws InterruptedException {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (!condition.getAsBoolean()) {
-            assertTrue(process.isAlive() && System.nanoTime() < deadline, () -> "gave up waiting for " + what + ":\n" + process.output());
+            assertTrue(
+                    process.isAlive() && System.nanoTime() < deadline,
+                    () -> "gave up waiting for " + what + ":\n" + process.output());
             TimeUnit.MILLISECONDS.sleep(100);
         }
     }
@@ -76,7 +79,9 @@ final class ScaleNode implements AutoCloseable {
     /** The body of a successful HTTP response, or an empty string. */
     private String get(String path) {
         try (ServerConnection connection = connect(httpPort, true)) {
-            return connection.call(new Request("GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n")).text();
+            return connection
+                    .call(new Request("GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n"))
+                    .text();
         } catch (IOException e) {
             return "";
         }
@@ -122,7 +127,8 @@ final class ScaleNode implements AutoCloseable {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
-            Files.write(Path.of(data + ".log"), process.lines(""), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            Files.write(
+                    Path.of(data + ".log"), process.lines(""), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
             process = null;
         }
     }

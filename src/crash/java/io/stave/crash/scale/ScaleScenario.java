@@ -1,20 +1,20 @@
 package io.stave.crash.scale;
 
-import java.util.List;
-import java.util.Map;
-import java.nio.file.Path;
-import io.stave.server.cluster.group.ReplicaStateMachine;
-import io.stave.crashtest.runner.Scratch;
-import io.stave.server.cluster.ClusterBootstrap;
-import java.time.Duration;
-import java.util.LinkedHashMap;
-import io.stave.server.cluster.node.NodeDirectory;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.io.IOException;
-import java.util.concurrent.TimeUnit;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.crashtest.runner.Scratch;
+import io.stave.server.cluster.ClusterBootstrap;
 import io.stave.server.cluster.ClusterClient;
+import io.stave.server.cluster.group.ReplicaStateMachine;
+import io.stave.server.cluster.node.NodeDirectory;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 
 /** Takes a server or a cluster of one size through its maintenance events, and records the longest wait in each. */
 final class ScaleScenario implements AutoCloseable {
@@ -137,7 +137,13 @@ final class ScaleScenario implements AutoCloseable {
             event.run();
             waits.put(name, clients.finish());
         }
-        System.out.printf("%-7s %,11d keys  %-11s  took %4d s  longest wait %,6d ms%n", nodes.size() == 1 ? "server" : "cluster", keys, name, TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start), waits.get(name).toMillis());
+        System.out.printf(
+                "%-7s %,11d keys  %-11s  took %4d s  longest wait %,6d ms%n",
+                nodes.size() == 1 ? "server" : "cluster",
+                keys,
+                name,
+                TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start),
+                waits.get(name).toMillis());
     }
 
     @Override
