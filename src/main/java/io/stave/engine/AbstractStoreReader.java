@@ -7,6 +7,7 @@ import io.stave.StaveReader;
 import io.stave.ValueReader;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.io.NonBlockingReads;
 import io.stave.engine.range.LiveKeys;
 import io.stave.engine.range.RangeSource;
 import io.stave.engine.range.SortedKeys;
@@ -25,16 +26,18 @@ import org.jspecify.annotations.Nullable;
  * The read methods shared by writable and read-only stores. They validate the key, delegate to {@link PointReads}, and
  * report slow operations.
  */
-abstract class AbstractStoreReader implements StaveReader {
+abstract class AbstractStoreReader implements StaveReader, NonBlockingReads.Source {
 
     private final PointReads reads;
     private final ReadAhead ahead;
+    private final NonBlockingReads nonBlocking;
     private final EventDispatcher events;
     private final LiveKeys keys;
 
     AbstractStoreReader(ReadPath reads, EventDispatcher events, Timeline timeline) {
         this.reads = reads.points();
         this.ahead = reads.ahead();
+        this.nonBlocking = reads.nonBlocking();
         this.events = events;
         this.keys = new LiveKeys(reads, events, timeline);
     }
@@ -85,6 +88,11 @@ abstract class AbstractStoreReader implements StaveReader {
         for (int done = 0; done < all.size() && ahead.isWorthwhile(); ) {
             done += fetch(all, done, "prefetch").size();
         }
+    }
+
+    @Override
+    public final NonBlockingReads nonBlocking() {
+        return nonBlocking;
     }
 
     /** Returns a copy, since the caller's list may not support random access. */

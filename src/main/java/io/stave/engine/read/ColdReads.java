@@ -104,14 +104,26 @@ final class ColdReads {
                 return true;
             }
         }
-        return check(stripe, mapping, offset, length);
+        return check(mapping, offset, length);
+    }
+
+    /** Whether to {@link #check} the next record, for a caller that must not mistake a cached one for cold. */
+    boolean mayBeCold() {
+        int[] stripe = stripe();
+        if (stripe[UNTIL_CHECK] <= 1 || oftenCold(stripe[HISTORY])) {
+            return true;
+        }
+        stripe[UNTIL_CHECK]--;
+        return false;
     }
 
     private static boolean oftenCold(int history) {
         return Integer.bitCount(history) >= COLD_THRESHOLD;
     }
 
-    private boolean check(int[] stripe, Mapping mapping, int offset, int length) {
+    /** Asks the kernel whether a range is cold. The caller is inside the reader epoch. */
+    boolean check(Mapping mapping, int offset, int length) {
+        int[] stripe = stripe();
         boolean cold;
         try {
             cold = !mapping.resident(offset, Math.min(length, MAX_COPY));

@@ -6,6 +6,7 @@ import io.stave.engine.common.KeyBytes;
 import io.stave.engine.common.ReadLatency;
 import io.stave.engine.io.MappedFile;
 import io.stave.engine.io.Mapping;
+import io.stave.engine.io.NonBlockingReads;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Key;
@@ -35,6 +36,7 @@ public final class ReadPath {
     private final ColdReads cold = new ColdReads();
     private final PointReads points;
     private final ReadAhead ahead;
+    private final NonBlockingReads deferred;
     private volatile View view;
     private volatile boolean closed;
 
@@ -78,6 +80,7 @@ public final class ReadPath {
         this.view = new View(null, store.keydir(), store.segments());
         this.points = new PointReads(this, store, cold, counters, latency);
         this.ahead = new ReadAhead(this, epoch, cold);
+        this.deferred = new DeferredReads(this, store, counters);
     }
 
     public PointReads points() {
@@ -86,6 +89,10 @@ public final class ReadPath {
 
     public ReadAhead ahead() {
         return ahead;
+    }
+
+    public NonBlockingReads nonBlocking() {
+        return deferred;
     }
 
     /** Returns the current view, or throws if the store is closed. The caller is inside the epoch. */

@@ -32,6 +32,9 @@ public final class ReplySequencer {
     /** The size assumed for a pending read, whose real length is not known yet. */
     private static final int ESTIMATED_READ_BYTES = 4 << 10;
 
+    /** Pending reads count 1/N of their predicted length, so that even the largest overlap. */
+    private static final int LARGE_READ_DISCOUNT = 8;
+
     private final RedisConnection connection;
     private final RedisFrontEnd frontEnd;
     private final ServerContext shared;
@@ -50,6 +53,9 @@ public final class ReplySequencer {
 
     /** The command whose reply must precede the queued messages, because it may have published them. */
     private @Nullable PendingReply<?> publisher;
+
+    /** The length of the last value read, which predicts the next. */
+    private long lastReadBytes = Value.CHUNK_LENGTH;
 
     private boolean closed;
 
@@ -130,7 +136,7 @@ public final class ReplySequencer {
         CompletableFuture<@Nullable Value> value = shared.service().get(key, consistency);
         if (!pending.isEmpty() || !value.isDone() || value.isCompletedExceptionally()) {
             Reply<@Nullable Value> later = (found, out) -> writeRead(replyWriter, found, out);
-            var unused = value.whenComplete(add(later, false, cost + ESTIMATED_READ_BYTES));
+            var unused = value.whenComplete(add(later, false, cost + pendingBytes(value)));
             return;
         }
         Value found = value.join();
@@ -147,12 +153,22 @@ public final class ReplySequencer {
         }
     }
 
+    /**
+     * How much a read counts towards the connection's limit, so that large values do not pile up behind a slow read.
+     */
+    private long pendingBytes(CompletableFuture<@Nullable Value> value) {
+        boolean known = value.isDone() && !value.isCompletedExceptionally();
+        return Math.max(
+                ESTIMATED_READ_BYTES, known ? ResultSizes.bytes(value.join()) : lastReadBytes / LARGE_READ_DISCOUNT);
+    }
+
     private void writeRead(Reply<@Nullable Value> replyWriter, @Nullable Value found, RespOutput out) {
         countRead(found);
         out.write(replyWriter, found);
     }
 
     private void countRead(@Nullable Value found) {
+        lastReadBytes = ResultSizes.bytes(found);
         shared.requests().read(found != null);
         RedisTraffic traffic = frontEnd.clients().traffic;
         (found == null ? traffic.misses : traffic.hits).add(1);

@@ -7,8 +7,10 @@ import io.stave.Snapshot;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StoreHealth;
+import io.stave.engine.io.NonBlockingReads;
 import io.stave.engine.io.SelectiveCheckpoints;
 import io.stave.server.replica.codec.ValueCodec;
+import io.stave.server.runtime.DaemonThreads;
 import io.stave.server.service.ChildShard;
 import io.stave.server.service.Command;
 import io.stave.server.service.HandOff;
@@ -29,9 +31,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +47,14 @@ import org.jspecify.annotations.Nullable;
 abstract class ReplicaReads {
 
     private static final QuotaUsage UNLIMITED = new QuotaUsage(Map.of());
+
+    /** The number of cold reads in flight per process, which is the queue depth that they give the disk. */
+    private static final int READ_THREADS = 32;
+
+    /** With this many cold reads queued, callers read for themselves, which throttles their clients. */
+    private static final int MAX_QUEUED_READS = 16_384;
+
+    private static final Executor COLD_READS = coldReadPool();
 
     final TransactionLog log;
     final ChunkedValues longValues;
@@ -55,6 +70,18 @@ abstract class ReplicaReads {
     ReplicaReads(TransactionLog log, Executor workers) {
         this.log = log;
         this.longValues = new ChunkedValues(this::store, log, workers);
+    }
+
+    private static Executor coldReadPool() {
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(
+                READ_THREADS,
+                READ_THREADS,
+                10,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(MAX_QUEUED_READS),
+                DaemonThreads.numbered("stave-cold-read"));
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
     }
 
     /** The current store, which may be replaced later. */
@@ -153,11 +180,57 @@ abstract class ReplicaReads {
 
     /** {@return the local value of a key, or null} */
     public @Nullable Value get(NamespacedKey key) {
-        return read(() -> {
-            Value value = ApplyBatch.read(store(), key);
-            require(slots().has(key));
-            return value == null ? null : value.ahead(state().behind());
-        });
+        return read(() -> owned(key, ApplyBatch.read(store(), key)));
+    }
+
+    private @Nullable Value owned(NamespacedKey key, @Nullable Value value) {
+        require(slots().has(key));
+        return value == null ? null : value.ahead(state().behind());
+    }
+
+    /** {@return the value that a key has locally at the time of the call} Leaves a disk read to another thread. */
+    public CompletableFuture<@Nullable Value> getAsync(NamespacedKey key) {
+        try {
+            CompletableFuture<@Nullable Value> cold = store() instanceof NonBlockingReads.Source source
+                    ? source.nonBlocking().readIfCold(key.stored(), ValueCodec::decode, COLD_READS)
+                    : null;
+            if (cold == null) {
+                return CompletableFuture.completedFuture(get(key));
+            }
+            return cold.handle((value, failure) -> {
+                if (failure != null) {
+                    throw ServiceException.refusal(failure);
+                }
+                return owned(key, value);
+            });
+        } catch (RuntimeException | OutOfMemoryError e) {
+            return CompletableFuture.failedFuture(ServiceException.refusal(e));
+        }
+    }
+
+    /**
+     * Executes a transaction once the records of its gets are in the page cache: usually at once, otherwise on the
+     * thread that loaded them.
+     */
+    public CompletableFuture<Outcome> whenCached(
+            ServiceTransaction transaction, Function<ServiceTransaction, CompletableFuture<Outcome>> execute) {
+        List<byte[]> keys = keysOfGets(transaction);
+        CompletableFuture<?> load = !keys.isEmpty() && store() instanceof NonBlockingReads.Source source
+                ? source.nonBlocking().loadIfCold(keys, COLD_READS)
+                : null;
+        return load == null
+                ? execute.apply(transaction)
+                : load.handle((unused, failure) -> transaction).thenCompose(execute);
+    }
+
+    private static List<byte[]> keysOfGets(ServiceTransaction transaction) {
+        List<byte[]> keys = new ArrayList<>();
+        for (Command command : transaction.commands()) {
+            if (command instanceof Command.Get) {
+                keys.add(command.key().stored());
+            }
+        }
+        return keys;
     }
 
     /**
@@ -168,7 +241,9 @@ abstract class ReplicaReads {
      */
     public Outcome get(ServiceTransaction reads, long now) {
         return read(() -> {
-            prefetch(reads.commands()); // outside the lock, so that writers do not wait for the disk
+            if (reads.commands().size() > 1) {
+                store().prefetch(keysOfGets(reads)); // outside the lock, so that writers do not wait for the disk
+            }
             batches.readLock().lock();
             try {
                 long later = Math.max(time(), now);
@@ -180,14 +255,6 @@ abstract class ReplicaReads {
                 batches.readLock().unlock();
             }
         });
-    }
-
-    private void prefetch(List<Command> reads) {
-        if (reads.size() > 1) {
-            List<byte[]> keys = new ArrayList<>(reads.size());
-            reads.forEach(read -> keys.add(read.key().stored()));
-            store().prefetch(keys);
-        }
     }
 
     /**

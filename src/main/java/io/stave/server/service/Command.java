@@ -95,7 +95,11 @@ public sealed interface Command
     record Get(NamespacedKey key) implements Command {
         @Override
         public Result apply(KeyState state) {
-            Value value = state.get(key);
+            return result(state.get(key));
+        }
+
+        /** {@return the result for a value, or for an absent key} */
+        public static Result result(@Nullable Value value) {
             return value == null ? Result.of(Status.ABSENT) : Result.done(value, 0);
         }
     }

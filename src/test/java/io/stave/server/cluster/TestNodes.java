@@ -3,6 +3,8 @@ package io.stave.server.cluster;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Options;
+import io.stave.Stave;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.machine.NodeHost;
 import io.stave.server.cluster.route.ShardMap.Part;
@@ -102,6 +104,10 @@ public abstract class TestNodes {
         return "";
     }
 
+    Stave openStore(Path path, Options options) {
+        return Stave.open(path, options);
+    }
+
     ClusterService open(int node) throws IOException {
         Path data = directory.resolve("node" + node);
         NodeHost real = NodeHost.of(data);
@@ -124,6 +130,11 @@ public abstract class TestNodes {
             @Override
             public long totalBytes() throws IOException {
                 return real.totalBytes();
+            }
+
+            @Override
+            public Stave open(Path path, Options options) {
+                return openStore(path, options);
             }
         };
         return ClusterService.open(data, host, Map.of(), region(node));

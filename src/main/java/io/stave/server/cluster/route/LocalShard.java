@@ -211,17 +211,15 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
     @Override
     public CompletableFuture<@Nullable Value> get(NamespacedKey key, Consistency consistency, Deadline deadline) {
         if (consistency == Consistency.ONE) {
-            return readLocal(replica -> {
-                Value value = replica.get(key);
-                return isExpired(value, this::safeNow) ? null : value;
-            });
+            return readLocal(replica -> replica)
+                    .thenCompose(replica -> replica.getAsync(key))
+                    .thenApply(value -> isExpired(value, this::safeNow) ? null : value);
         }
-        return upToDate(deadline).thenCompose(replica -> {
-            Value value = replica.get(key);
-            return isExpired(value, this::now)
-                    ? advanceLogTime(deadline).thenApply(later -> later.get(key))
-                    : CompletableFuture.completedFuture(value);
-        });
+        return upToDate(deadline)
+                .thenCompose(replica -> replica.getAsync(key))
+                .thenCompose(value -> isExpired(value, this::now)
+                        ? advanceLogTime(deadline).thenCompose(later -> later.getAsync(key))
+                        : CompletableFuture.completedFuture(value));
     }
 
     /** The value that a key will have once a hand-off is applied, according to the local replica. */
@@ -261,10 +259,7 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
     public CompletableFuture<Outcome> execute(
             ServiceTransaction transaction, Consistency consistency, Deadline deadline) {
         if (transaction.onlyReads()) {
-            // A consistent multi-key read may block on disk I/O, which the event loops must not.
-            return consistency == Consistency.ONE
-                    ? read(consistency, replica -> replica.get(transaction, safeNow()), deadline)
-                    : get(transaction, deadline);
+            return consistency == Consistency.ONE ? getStale(transaction) : get(transaction, deadline);
         }
         return locks.afterScripts(transaction, () -> write(transaction, consistency, deadline));
     }
@@ -331,17 +326,30 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
         }
     }
 
+    /** Uses a worker, because a consistent read waits for a commit in progress, which the event loops must not. */
+    private CompletableFuture<Outcome> getStale(ServiceTransaction transaction) {
+        return readLocal(replica -> replica)
+                .thenCompose(local -> local.whenCached(
+                        transaction, reads -> read(Consistency.ONE, replica -> replica.get(reads, safeNow()))));
+    }
+
     /** Reads need no log entry, unless one is required to expire a key. */
-    private CompletableFuture<Outcome> get(ServiceTransaction reads, Deadline deadline) {
-        return upToDate(deadline).thenCompose(replica -> {
-            Outcome outcome = replica.get(reads, 0);
-            boolean isOver = outcome.results().stream().anyMatch(result -> isExpired(result.value(), this::now))
-                    || reads.requirements().stream()
-                            .anyMatch(required -> isExpired(replica.get(required.key()), this::now));
-            return isOver
-                    ? advanceLogTime(deadline).thenApply(later -> later.get(reads, 0))
-                    : CompletableFuture.completedFuture(outcome);
-        });
+    private CompletableFuture<Outcome> get(ServiceTransaction transaction, Deadline deadline) {
+        if (transaction.commands().size() == 1 && transaction.requirements().isEmpty() && !transaction.allOrNothing()) {
+            // Peers forward pipelined gets like this, and a cold one must not take effect after its successors.
+            return get(transaction.commands().get(0).key(), Consistency.QUORUM, deadline)
+                    .thenApply(value -> new Outcome(true, -1, List.of(Command.Get.result(value))));
+        }
+        return upToDate(deadline)
+                .thenCompose(replica -> replica.whenCached(transaction, reads -> {
+                    Outcome outcome = replica.get(reads, 0);
+                    boolean isOver = outcome.results().stream().anyMatch(result -> isExpired(result.value(), this::now))
+                            || reads.requirements().stream()
+                                    .anyMatch(required -> isExpired(replica.get(required.key()), this::now));
+                    return isOver
+                            ? advanceLogTime(deadline).thenApply(later -> later.get(reads, 0))
+                            : CompletableFuture.completedFuture(outcome);
+                }));
     }
 
     /** Reads on a worker thread, which may block on disk I/O. */

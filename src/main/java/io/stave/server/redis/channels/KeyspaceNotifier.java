@@ -222,8 +222,12 @@ public final class KeyspaceNotifier {
             emit(HASH, "hincrbyfloat", key);
         } else if (command instanceof DeleteFields) {
             emit(HASH, "hdel", key);
-            if (service != null && service.get(key, Consistency.ONE).getNow(null) == null) {
-                emit(GENERIC, "del", key); // its last field was removed
+            if (service != null) {
+                var unused = service.get(key, Consistency.ONE).thenAccept(value -> {
+                    if (value == null) {
+                        emit(GENERIC, "del", key); // its last field was removed
+                    }
+                });
             }
         }
     }

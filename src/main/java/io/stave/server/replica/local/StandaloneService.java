@@ -52,9 +52,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The service of a standalone server: a single {@link LocalReplica} whose store is the log. Reads run on the calling
- * thread, writes on one thread at a time ({@link LocalWriteQueue}), and chunked values, listings and counts on a small
- * worker pool.
+ * The service of a standalone server: a single {@link LocalReplica} whose store is the log. Cached reads run on the
+ * calling thread, writes on one thread at a time ({@link LocalWriteQueue}), and chunked values, listings and counts on
+ * a small worker pool.
  */
 public final class StandaloneService implements KeyValueService {
 
@@ -277,16 +277,12 @@ public final class StandaloneService implements KeyValueService {
 
     @Override
     public CompletableFuture<@Nullable Value> get(NamespacedKey key, Consistency consistency) {
-        try {
-            return CompletableFuture.completedFuture(replica.get(key));
-        } catch (ServiceException e) {
-            return CompletableFuture.failedFuture(e);
-        }
+        return replica.getAsync(key);
     }
 
     @Override
     public CompletableFuture<Outcome> execute(ServiceTransaction transaction, Consistency consistency) {
-        return append(transaction);
+        return replica.whenCached(transaction, this::append);
     }
 
     @Override
