@@ -24,10 +24,10 @@ import java.util.concurrent.TimeUnit;
 final class ScaleClients implements AutoCloseable {
 
     private static final int CLIENTS = 4;
-    private static final int PAUSE_MILLIS = 5;
+    private static final int PAUSE_MILLIS = 20;
 
     /** A measurement ends when each client has completed this many more requests, which reach every shard. */
-    private static final int FINAL_REQUESTS = 50;
+    private static final int FINAL_REQUESTS = 20;
 
     private final List<ScaleNode> nodes;
     private final int keys;

@@ -28,8 +28,7 @@ final class ScaleNode implements AutoCloseable {
     /** Only a hang takes this long. */
     static final Duration TIMEOUT = Duration.ofMinutes(30);
 
-    /** Undoes the tuning for short-lived processes. */
-    private static final List<String> JVM_OPTIONS = List.of("-Xmx768m", "-XX:TieredStopAtLevel=4");
+    private static final List<String> JVM_OPTIONS = List.of("-Xmx768m");
 
     private static final String RELEASE =
             System.getProperty("stave.crash.release", System.getProperty("java.class.path"));
