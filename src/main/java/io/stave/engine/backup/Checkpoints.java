@@ -15,6 +15,7 @@ import io.stave.engine.log.Sealer;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.snapshot.FilePin;
 import io.stave.engine.snapshot.Snapshots;
 import io.stave.engine.write.WriteQueue;
@@ -88,6 +89,7 @@ public final class Checkpoints {
      * @throws StoreFailedException if the store has stopped, or stops because the fsync fails
      */
     public CheckpointReport take(StoreDirectory target, boolean link) {
+        awaitKeydir.run(); // so that a failed load fails the checkpoint
         oneAtATime.lock();
         try {
             return take(target, link, name -> true);
@@ -103,9 +105,19 @@ public final class Checkpoints {
      */
     public CheckpointReport take(StoreDirectory target, boolean link, Predicate<String> verify) {
         long started = System.nanoTime();
-        awaitKeydir.run(); // the live blobs are unknown until then
+        if (mayHaveBlobs()) {
+            awaitKeydir.run(); // the live blobs are unknown until then
+        }
 
         return imageSaver.whilePaused(() -> write(target, link, verify, started));
+    }
+
+    private boolean mayHaveBlobs() {
+        try {
+            return directory.list().stream().anyMatch(StoreFiles::isBlob);
+        } catch (IOException e) {
+            return true;
+        }
     }
 
     private CheckpointReport write(StoreDirectory target, boolean link, Predicate<String> verify, long started) {
