@@ -3,11 +3,13 @@ package io.stave.compare;
 import io.stave.compare.peer.Peer;
 import io.stave.compare.peer.Peers;
 import io.stave.compare.result.Measurement;
+import io.stave.compare.work.PhasedWorkload;
 import io.stave.compare.work.Workload;
 import io.stave.compare.work.Workloads;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +26,7 @@ import java.util.stream.Collectors;
  * @param seconds the duration of timed workloads
  * @param timeoutSeconds the timeout of each process
  * @param heap the heap size of every process, or empty for each peer's default
+ * @param memoryMebibytes the memory limit of the workloads with more data than memory
  * @param directory where stores are created, on the file system to be measured
  * @param docs where the report is written
  * @param output the result file
@@ -41,6 +44,7 @@ record Arguments(
         double seconds,
         long timeoutSeconds,
         String heap,
+        long memoryMebibytes,
         Path directory,
         Path docs,
         Path output,
@@ -60,6 +64,7 @@ record Arguments(
         DEFAULTS.put("seconds", "5");
         DEFAULTS.put("timeout", "1800");
         DEFAULTS.put("heap", "");
+        DEFAULTS.put("memory", "2048");
         DEFAULTS.put("dir", "target/bench");
         DEFAULTS.put("docs", "docs");
         DEFAULTS.put("out", "");
@@ -79,6 +84,16 @@ record Arguments(
             "seconds", "1",
             "timeout", "60");
 
+    Arguments {
+        boolean limited =
+                works.stream().anyMatch(work -> work instanceof PhasedWorkload phased && phased.beyondMemory());
+        long dataMebibytes = (Collections.min(keys) * Collections.min(values)) >> 20;
+        if (limited && (memoryMebibytes <= 0 || memoryMebibytes >= dataMebibytes)) {
+            throw new IllegalArgumentException("--memory must be positive and less than the " + dataMebibytes
+                    + " MiB of data, got " + memoryMebibytes);
+        }
+    }
+
     static Arguments parse(List<String> words) {
         return parse(Map.of(), words);
     }
@@ -91,11 +106,7 @@ record Arguments(
         return parse(Map.of("peers", "stave,rocksdb,lmdb", "keys", "1k,10M,100M"), words);
     }
 
-    static Arguments publish(List<String> words) {
-        return parse(Published.OPTIONS, words);
-    }
-
-    private static Arguments parse(Map<String, String> overrides, List<String> words) {
+    static Arguments parse(Map<String, String> overrides, List<String> words) {
         Map<String, String> options = new LinkedHashMap<>(DEFAULTS);
         options.putAll(overrides);
         for (String word : words) {
@@ -118,6 +129,7 @@ record Arguments(
                 Double.parseDouble(options.get("seconds")),
                 Long.parseLong(options.get("timeout")),
                 options.get("heap"),
+                Long.parseLong(options.get("memory")),
                 directory,
                 Path.of(options.get("docs")),
                 output.isEmpty()
@@ -153,6 +165,7 @@ record Arguments(
         }
         List<Workload> named = list(names).stream().map(Workloads::named).toList();
         List<Workload> works = new ArrayList<>(Workloads.all());
+        works.addAll(PhasedWorkload.ALL);
         works.removeIf(work -> named.stream().noneMatch(one -> one.name().equals(work.name())));
         return works;
     }
@@ -179,12 +192,13 @@ record Arguments(
         return facts;
     }
 
-    /** {@return whether these arguments cover the workload, peer and size of a measurement} */
+    /** {@return whether this run replaces a measurement} Phased workloads are replaced for all peers and sizes. */
     boolean covers(Measurement one) {
-        return works.stream().anyMatch(work -> work.name().equals(one.work()))
-                && peers.stream().anyMatch(peer -> peer.name().equals(one.peer()))
+        boolean selected = peers.stream().anyMatch(peer -> peer.name().equals(one.peer()))
                 && keys.contains(one.keys())
                 && values.contains(one.valueBytes());
+        return works.stream()
+                .anyMatch(work -> work.name().equals(one.work()) && (selected || work instanceof PhasedWorkload));
     }
 
     /** {@return what these arguments select, as options} */

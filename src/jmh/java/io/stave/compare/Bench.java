@@ -7,21 +7,30 @@ import io.stave.compare.result.Run;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 
 /** Compares Stave with other stores. {@link #USAGE} lists the subcommands. */
 public final class Bench {
     private static final String USAGE = """
             ./bench quick                     five minutes: fewer keys, peers and workloads, one round
-            ./bench publish                   the published results, with their pages and charts: 30 minutes, 10 GB of disk
-            ./bench publish --works=LIST      repeats a part and keeps the other results; also --peers= and --value=
-            ./bench run [options]             selected workloads, written to a JSON file
+            ./bench publish                   all parts of the published results, with their pages and chart
+            ./bench publish PART...           those parts; keeps the other results, unless all of in-memory is repeated
+            ./bench publish --works=LIST      repeats some in-memory workloads; also --peers= and --value=
+            ./bench run [PART...] [options]   parts or selected workloads, written only to a JSON file
             ./bench restart [options]         open and close with up to 100 million keys: 12 minutes, 12 GB of disk
             ./bench compression DIRECTORY     disk use and gets with zstd; reads "apt-cache dumpavail" from standard input
             ./bench server [TURNS]            the server against Redis, which must be installed: ten minutes
             ./bench cluster [TURNS]           a three-node cluster against etcd; needs etcd and h2load: ten minutes
             ./bench changes [TURNS [DIVISOR]] the change feed against etcd: five minutes; DIVISOR scales it down
             ./bench report [RUN.json [DOCS]]  the pages and charts from saved results, by default the published ones
+            parts (options after a part's name apply only to it):
+              in-memory      loads, gets, overwrites and latency with 2 million keys: 30 minutes, 10 GB of disk
+              scans          short scans and snapshots with a million keys: 7 minutes
+              large-scans    the same with 100 million keys: 20 minutes, 20 GB of disk, 16 GB of memory
+              beyond-memory  --works=cold-reads,cold-durable on 10 GB in a cgroup of --memory=2048 MiB:
+                             30 minutes, 64 GB of disk; needs root
             options (lists are comma-separated): --peers= --works= --keys= --value= --rounds= --seconds=
               --timeout=SECONDS --heap=1g --dir=WHERE --out=FILE --jdk=HOME --jdk22=HOME --halodb=JAR
               --docs=WHERE publish writes to
@@ -36,7 +45,11 @@ public final class Bench {
         List<String> rest = words.isEmpty() ? words : words.subList(1, words.size());
         try {
             switch (verb) {
-                case "run" -> end(run(Arguments.parse(rest)));
+                case "run" ->
+                    end(
+                            Part.split(rest).isEmpty()
+                                    ? run(Arguments.parse(rest))
+                                    : run(parse(Part.split(rest)), Run.NOTHING));
                 case "quick" -> end(run(Arguments.quick(rest)));
                 case "publish" -> end(publish(rest));
                 case "restart" -> RestartBench.run(Arguments.restart(rest));
@@ -53,20 +66,50 @@ public final class Bench {
     }
 
     private static Run run(Arguments arguments) throws Exception {
-        Run run = new Coordinator(arguments, Selection.ALL, System.out).run(Run.NOTHING, arguments.output());
+        Run run = new Coordinator(arguments, Selection.ALL, System.out).run(Run.NOTHING, false, arguments.output());
         System.out.println("results: " + arguments.output());
         return run;
     }
 
     private static Run publish(List<String> words) throws Exception {
-        Arguments arguments = Arguments.publish(words);
-        Path saved = arguments.docs().resolve(Report.DATA);
-        boolean partial = words.stream().anyMatch(word -> word.matches("--(works|peers|value)=.*"));
-        Run before = partial && Files.exists(saved) ? Run.read(saved) : Run.NOTHING;
+        Map<Part, List<String>> options = Part.split(words);
+        if (options.isEmpty()) {
+            boolean sized = words.stream().anyMatch(word -> word.startsWith("--keys="));
+            List<Part> implied = sized || selectsSome(words) ? List.of(Part.IN_MEMORY) : List.of(Part.values());
+            implied.forEach(part -> options.put(part, words));
+        }
+        Map<Part, Arguments> parts = parse(options);
+        Path docs = parts.values().iterator().next().docs();
+        Path saved = docs.resolve(Report.DATA);
+        boolean partial = !options.containsKey(Part.IN_MEMORY) || selectsSome(options.get(Part.IN_MEMORY));
+        Run run = run(parts, partial && Files.exists(saved) ? Run.read(saved) : Run.NOTHING);
+        report(run, docs);
+        return run;
+    }
+
+    private static boolean selectsSome(List<String> options) {
+        return options.stream().anyMatch(word -> word.matches("--(works|peers|value)=.*"));
+    }
+
+    /** Checks the options of all parts before the first one runs. */
+    private static Map<Part, Arguments> parse(Map<Part, List<String>> options) {
+        Map<Part, Arguments> parts = new EnumMap<>(Part.class);
+        options.forEach((part, words) -> parts.put(part, part.arguments(words)));
+        if (parts.values().stream().map(Arguments::docs).distinct().count() > 1) {
+            throw new IllegalArgumentException("--docs must come before the first part");
+        }
+        return parts;
+    }
+
+    private static Run run(Map<Part, Arguments> parts, Run before) throws Exception {
         // An interrupted run leaves the published results alone, and its own in the output file.
-        System.out.println("results so far: " + arguments.output());
-        Run run = new Coordinator(arguments, Published::includes, System.out).run(before, arguments.output());
-        report(run, arguments.docs());
+        Path output = parts.values().iterator().next().output();
+        System.out.println("results so far: " + output);
+        Run run = before;
+        for (Map.Entry<Part, Arguments> part : parts.entrySet()) {
+            boolean continued = before.facts().isEmpty() && !run.facts().isEmpty();
+            run = new Coordinator(part.getValue(), part.getKey().selection(), System.out).run(run, continued, output);
+        }
         return run;
     }
 

@@ -24,7 +24,8 @@ public final class Child {
                 Long.toString(context.keyCount()),
                 Integer.toString(context.valueBytes()),
                 Double.toString(context.seconds()),
-                Long.toString(context.seed()));
+                Long.toString(context.seed()),
+                Long.toString(context.memoryBytes()));
     }
 
     /** Runs the workload. */
@@ -37,7 +38,8 @@ public final class Child {
                 Long.parseLong(args[4]),
                 Integer.parseInt(args[5]),
                 Double.parseDouble(args[6]),
-                Long.parseLong(args[7]));
+                Long.parseLong(args[7]),
+                Long.parseLong(args[8]));
         try {
             Results figures = Workloads.named(args[0]).run(context);
             Signals.say(Signals.RESULT + Json.write(figures.all(), false));

@@ -7,15 +7,13 @@ import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
+import io.stave.compare.work.ProcessStats;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /**
  * Measures random gets from a store that fits into a limited page cache only when it is compressed.
@@ -37,9 +35,9 @@ public final class CompressionCacheBench {
     private CompressionCacheBench() {}
 
     static void run(Path root, List<byte[]> documents) throws IOException, InterruptedException {
-        Path cgroup;
+        MemoryCgroup cgroup;
         try {
-            cgroup = createCgroup();
+            cgroup = MemoryCgroup.create(LIMIT_MIB << 20);
         } catch (IOException e) {
             System.out.println("limited page cache: SKIPPED, cannot create a memory cgroup: " + e);
             return;
@@ -57,12 +55,9 @@ public final class CompressionCacheBench {
                 try (Stave store = Stave.open(path, OPTIONS.compression(compression))) {
                     store.merge();
                 }
-                System.out.printf(Locale.ROOT, "%-12s %4d MiB on disk ", "Stave, " + compression, evict(path) >> 20);
-                execute(
-                        "sh",
-                        "-c",
-                        "echo $$ >\"$0\" && exec \"$@\"",
-                        cgroup.resolve("cgroup.procs").toString(),
+                System.out.printf(
+                        Locale.ROOT, "%-12s %4d MiB on disk ", "Stave, " + compression, MemoryCgroup.evict(path) >> 20);
+                execute(cgroup.wrap(List.of(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx32m",
                         "-XX:+UseSerialGC",
@@ -70,58 +65,17 @@ public final class CompressionCacheBench {
                         System.getProperty("java.class.path"),
                         CompressionCacheBench.class.getName(),
                         path.toString(),
-                        Integer.toString(keys));
+                        Integer.toString(keys))));
             }
         } finally {
-            Files.delete(cgroup);
+            cgroup.close();
         }
     }
 
-    /** Creates a child of this process's cgroup; in version 2 a sibling, since only leaves may have processes. */
-    private static Path createCgroup() throws IOException {
-        Path own = Path.of("/proc/self/cgroup");
-        boolean version1 = Files.isDirectory(Path.of("/sys/fs/cgroup/memory"));
-        Path parent = version1
-                ? Path.of("/sys/fs/cgroup/memory", field(own, ":memory:"))
-                : Path.of("/sys/fs/cgroup", field(own, "0::").replaceFirst("/[^/]*$", ""));
-        Path cgroup = Files.createDirectory(
-                parent.resolve("stave-bench-" + ProcessHandle.current().pid()));
-        try {
-            Path limit = cgroup.resolve(version1 ? "memory.limit_in_bytes" : "memory.max");
-            Files.writeString(limit, Long.toString(LIMIT_MIB << 20), StandardOpenOption.WRITE);
-            return cgroup;
-        } catch (IOException e) {
-            Files.delete(cgroup);
-            throw e;
-        }
-    }
-
-    /** Returns what follows a label on its line. */
-    private static String field(Path file, String label) throws IOException {
-        return Files.readAllLines(file).stream()
-                .filter(line -> line.contains(label))
-                .map(line -> line.substring(line.indexOf(label) + label.length()))
-                .findFirst()
-                .orElseThrow(() -> new IOException(file + " has no " + label));
-    }
-
-    /** Evicts a store's files, whose cached pages would not count against the limit. Returns their total length. */
-    private static long evict(Path store) throws IOException, InterruptedException {
-        long bytes = 0;
-        try (Stream<Path> files = Files.list(store)) {
-            for (Path file : files.filter(file -> file.toString().matches(".*\\.(seg|hint)"))
-                    .toList()) {
-                execute("dd", "of=" + file, "oflag=nocache", "conv=notrunc,fdatasync", "count=0", "status=none");
-                bytes += Files.size(file);
-            }
-        }
-        return bytes;
-    }
-
-    private static void execute(String... command) throws IOException, InterruptedException {
+    private static void execute(List<String> command) throws IOException, InterruptedException {
         int code = new ProcessBuilder(command).inheritIO().start().waitFor();
         if (code != 0) {
-            throw new IOException(command[0] + " exited with " + code);
+            throw new IOException("the reader exited with " + code);
         }
     }
 
@@ -138,13 +92,13 @@ public final class CompressionCacheBench {
             }
             SplittableRandom random = new SplittableRandom(1);
             turn(store, keys, random); // warm-up
-            long before = bytesRead();
+            long before = ProcessStats.readBytes();
             long gets = turn(store, keys, random);
             System.out.printf(
                     Locale.ROOT,
                     "%,10.0f gets/s %,8d bytes read from disk per get%n",
                     gets * 1e9 / TURN_NANOS,
-                    (bytesRead() - before) / gets);
+                    (ProcessStats.readBytes() - before) / gets);
         }
     }
 
@@ -161,9 +115,5 @@ public final class CompressionCacheBench {
         if (store.get(key(index)) == null) {
             throw new IllegalStateException("document " + index + " is missing");
         }
-    }
-
-    private static long bytesRead() throws IOException {
-        return Long.parseLong(field(Path.of("/proc/self/io"), "read_bytes: "));
     }
 }

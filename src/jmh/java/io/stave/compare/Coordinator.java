@@ -11,6 +11,7 @@ import io.stave.compare.result.Measurement.Status;
 import io.stave.compare.result.Run;
 import io.stave.compare.work.Context;
 import io.stave.compare.work.Directories;
+import io.stave.compare.work.PhasedWorkload;
 import io.stave.compare.work.Workload;
 import io.stave.compare.work.Workloads;
 import java.io.IOException;
@@ -25,7 +26,7 @@ import java.util.Map;
 
 /** Runs the selected workloads against all peers, round by round, and rewrites the result file after each peer. */
 final class Coordinator {
-    private static final long SEED = 20_260_101;
+    static final long SEED = 20_260_101;
 
     /** Chooses among the combinations of a run's arguments. */
     interface Selection {
@@ -50,13 +51,19 @@ final class Coordinator {
         launcher = new Launcher(arguments, scratch.resolve("stderr"));
     }
 
-    /** Returns the earlier run with the selected measurements replaced. */
-    Run run(Run before, Path output) throws IOException, InterruptedException {
+    /**
+     * Returns the earlier run with the selected measurements replaced.
+     *
+     * @param continued whether {@code before} holds only earlier parts of the same run
+     */
+    Run run(Run before, boolean continued, Path output) throws IOException, InterruptedException {
         Map<String, String> facts = new LinkedHashMap<>(Machine.facts(arguments.directory()));
         facts.putAll(arguments.facts());
         measurements.addAll(before.measurements());
         measurements.removeIf(arguments::covers);
-        Run run = new Run(before.factsWith(facts, arguments.scope()), before.peersWith(peerFacts()), measurements);
+        Map<String, String> allFacts =
+                new LinkedHashMap<>(continued ? before.facts() : before.factsWith(facts, arguments.scope()));
+        Run run = new Run(allFacts, before.peersWith(peerFacts()), measurements);
         Thread interrupted = new Thread(() -> Directories.deleteQuietly(scratch));
         Runtime.getRuntime().addShutdownHook(interrupted);
         try {
@@ -70,11 +77,38 @@ final class Coordinator {
                     }
                 }
             }
+            for (long keys : arguments.keys()) {
+                for (int valueBytes : arguments.values()) {
+                    runPhased(keys, valueBytes, facts.get("commit"), run, output);
+                }
+            }
         } finally {
             Directories.delete(scratch);
             Runtime.getRuntime().removeShutdownHook(interrupted);
         }
         return run;
+    }
+
+    private void runPhased(long keys, int valueBytes, String commit, Run run, Path output)
+            throws IOException, InterruptedException {
+        Path root = scratch.resolve("shared");
+        SharedStores stores = new SharedStores(arguments, launcher, root, keys, valueBytes);
+        SharedStores.Recorder recorder = measurement -> {
+            measurements.add(measurement);
+            out.println(Progress.line(measurement));
+            run.write(output);
+        };
+        for (Workload work : arguments.works()) {
+            if (work instanceof PhasedWorkload phased) {
+                String heap = arguments.heap().isEmpty() ? "" : ", heap " + arguments.heap();
+                run.facts()
+                        .put(
+                                work.name(),
+                                "commit " + commit + ", " + arguments.seconds() + " seconds per timed workload" + heap);
+                stores.run(phased, recorder, out);
+            }
+        }
+        Directories.delete(root);
     }
 
     /**
@@ -84,7 +118,7 @@ final class Coordinator {
     static <T> List<T> inTurn(List<T> all, int round) {
         List<T> turned = new ArrayList<>(all);
         Collections.rotate(turned, -round);
-        if (round % 2 == 1) {
+        if (round % 2 == 1 && !turned.isEmpty()) {
             Collections.reverse(turned.subList(1, turned.size()));
         }
         return turned;
@@ -154,7 +188,8 @@ final class Coordinator {
         }
 
         private boolean takesPart(Workload work) {
-            return (peer.only().isEmpty() || peer.only().contains(work.name()))
+            return !(work instanceof PhasedWorkload)
+                    && (peer.only().isEmpty() || peer.only().contains(work.name()))
                     && (!(peer instanceof LimitPeer) || work.hasLimit());
         }
 
@@ -226,7 +261,7 @@ final class Coordinator {
         }
 
         private Context context(WriteMethod way, Path directory) {
-            return new Context(peer, way, directory, keys, valueBytes, arguments.seconds(), SEED + round);
+            return new Context(peer, way, directory, keys, valueBytes, arguments.seconds(), SEED + round, 0);
         }
 
         private void keep(String work, WriteMethod way, double seconds, Launcher.Ended ended) {

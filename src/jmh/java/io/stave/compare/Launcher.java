@@ -53,19 +53,23 @@ final class Launcher {
 
     /** Runs a workload to completion. */
     Ended run(String work, Context context) throws IOException, InterruptedException {
-        return run(work, context, false);
+        return run(command(work, context), false);
+    }
+
+    /** Runs a workload to completion under a memory limit. */
+    Ended run(String work, Context context, MemoryCgroup cgroup) throws IOException, InterruptedException {
+        return run(cgroup.wrap(command(work, context)), false);
     }
 
     /** Kills the process as soon as it reports that it is ready. Succeeds only if it died from that signal. */
     Ended kill(String work, Context context) throws IOException, InterruptedException {
-        return run(work, context, true);
+        return run(command(work, context), true);
     }
 
-    private Ended run(String work, Context context, boolean kill) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder(command(work, context))
-                .redirectError(errors.toFile())
-                .start();
-        Thread end = new Thread(process::destroyForcibly);
+    private Ended run(List<String> command, boolean kill) throws IOException, InterruptedException {
+        Process process =
+                new ProcessBuilder(command).redirectError(errors.toFile()).start();
+        Thread end = new Thread(() -> process.destroyForcibly().onExit().join());
         Runtime.getRuntime().addShutdownHook(end);
         String[] last = {""};
         Thread reader = new Thread(() -> read(process, last, kill), "child");

@@ -2,9 +2,12 @@ package io.stave.compare;
 
 import io.stave.compare.result.Measurement;
 import io.stave.compare.result.Measurement.Status;
+import io.stave.compare.work.PhasedWorkload;
 import io.stave.compare.work.Results;
+import io.stave.compare.work.Workloads;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /** Prints the progress of a run, one line per process. */
 final class Progress {
@@ -28,6 +31,9 @@ final class Progress {
                     + (reason.length() > MAX_REASON_LENGTH ? reason.substring(0, MAX_REASON_LENGTH) + "…" : reason);
         }
         Map<String, Double> figures = one.figures();
+        if (Workloads.named(one.work()) instanceof PhasedWorkload work) {
+            return what + String.format(Locale.ROOT, "  (%.1f s)", one.seconds()) + phases(work, figures);
+        }
         String figure;
         if (figures.containsKey("openSeconds")) {
             figure = String.format(Locale.ROOT, "%,12.3f s", figures.get("openSeconds"));
@@ -37,5 +43,19 @@ final class Progress {
             figure = String.format(Locale.ROOT, "%,12.0f µs put p99", figures.get("putP99Micros"));
         }
         return what + figure + String.format(Locale.ROOT, "  (%.1f s)", one.seconds());
+    }
+
+    private static String phases(PhasedWorkload work, Map<String, Double> figures) {
+        return work.phases().stream()
+                .filter(phase -> figures.containsKey(phase.figure(Results.RATE)))
+                .map(phase -> String.format(
+                        Locale.ROOT,
+                        "%n    %-42s%,11.0f /s %,8.1f µs CPU %,8.0f B read %,8.0f B written",
+                        phase.title(),
+                        figures.get(phase.figure(Results.RATE)),
+                        figures.get(phase.figure("cpuMicros")),
+                        figures.get(phase.figure("diskReadBytes")),
+                        figures.get(phase.figure("diskWrittenBytes"))))
+                .collect(Collectors.joining());
     }
 }

@@ -6,7 +6,7 @@ import io.stave.compare.work.Workloads;
 import java.util.Map;
 import java.util.Set;
 
-/** What {@code bench publish} measures: as much as fits into 30 minutes on two CPUs. */
+/** What {@link Part#IN_MEMORY} measures: as much as fits into 30 minutes on two CPUs. */
 final class Published {
     private static final int MAIN_VALUE_BYTES = 1_000;
 

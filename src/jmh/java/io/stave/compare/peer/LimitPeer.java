@@ -20,6 +20,7 @@ public final class LimitPeer extends NamedPeer {
         return List.of(
                 "load: the same bytes written through one channel in pieces of 64 KiB, never synced",
                 "get: one random read of a table of 32 bytes per key, then a mapped copy of the record and its CRC32C",
+                "get beyond memory: one pread of a record's length from Stave's segments, a copy and its CRC32C",
                 "durable put: append and fdatasync, one record each, in a file filled with zeros before",
                 "pipelined: the same with 64 KiB each, counted in records",
                 "scale: two dependent random reads over the same memory");

@@ -1,14 +1,18 @@
 package io.stave.compare.peer;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.lmdbjava.Cursor;
 import org.lmdbjava.CursorIterable;
 import org.lmdbjava.CursorIterable.KeyVal;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.Env;
+import org.lmdbjava.GetOp;
 import org.lmdbjava.KeyRange;
 import org.lmdbjava.PutFlags;
 import org.lmdbjava.Txn;
@@ -70,13 +74,7 @@ final class LmdbStore implements Store {
         Local local = locals.get();
         Txn<ByteBuffer> txn = local.reader();
         try {
-            ByteBuffer found = dbi.get(txn, local.key(key));
-            if (found == null) {
-                return null;
-            }
-            byte[] value = new byte[found.remaining()];
-            found.get(value);
-            return value;
+            return copy(dbi.get(txn, local.key(key)));
         } finally {
             txn.reset();
         }
@@ -89,15 +87,65 @@ final class LmdbStore implements Store {
         long count = 0;
         try (CursorIterable<ByteBuffer> found = dbi.iterate(txn, KeyRange.atLeast(local.key(from)))) {
             for (Iterator<KeyVal<ByteBuffer>> at = found.iterator(); count < most && at.hasNext(); count++) {
-                ByteBuffer next = at.next().key();
-                byte[] key = new byte[next.remaining()];
-                next.get(key);
-                keys.accept(key);
+                keys.accept(copy(at.next().key()));
             }
         } finally {
             txn.reset();
         }
         return count;
+    }
+
+    @Override
+    public void scan(byte[] from, byte[] to, int limit, BiConsumer<byte[], byte[]> entries) {
+        Txn<ByteBuffer> txn = locals.get().reader();
+        try {
+            scanIn(txn, from, to, limit, entries);
+        } finally {
+            txn.reset();
+        }
+    }
+
+    @Override
+    public View snapshot() {
+        Txn<ByteBuffer> txn = locals.get().reader();
+        return new View() {
+            @Override
+            public byte[] get(byte[] key) {
+                return copy(dbi.get(txn, locals.get().key(key)));
+            }
+
+            @Override
+            public void scan(byte[] from, byte[] to, int limit, BiConsumer<byte[], byte[]> entries) {
+                scanIn(txn, from, to, limit, entries);
+            }
+
+            @Override
+            public void close() {
+                txn.reset();
+            }
+        };
+    }
+
+    private void scanIn(Txn<ByteBuffer> txn, byte[] from, byte[] to, int limit, BiConsumer<byte[], byte[]> entries) {
+        try (Cursor<ByteBuffer> cursor = dbi.openCursor(txn)) {
+            boolean valid = cursor.get(locals.get().key(from), GetOp.MDB_SET_RANGE);
+            for (int i = 0; i < limit && valid; i++, valid = cursor.next()) {
+                byte[] key = copy(cursor.key());
+                if (to != null && Arrays.compareUnsigned(key, to) >= 0) {
+                    break;
+                }
+                entries.accept(key, copy(cursor.val()));
+            }
+        }
+    }
+
+    private static byte[] copy(ByteBuffer found) {
+        if (found == null) {
+            return null;
+        }
+        byte[] bytes = new byte[found.remaining()];
+        found.get(bytes);
+        return bytes;
     }
 
     @Override

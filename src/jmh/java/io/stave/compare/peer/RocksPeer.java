@@ -79,6 +79,8 @@ final class RocksPeer extends NamedPeer {
                 "block_size stays 4 KiB, and not 16 KiB as in Setup Options and Basic Tuning: a get of one record reads less",
                 "recycle_log_file_num = 4 in durable workloads: fdatasync need not write the inode too once logs are used "
                         + "again (WAL Performance)",
+                "under a memory limit: a block cache of 1/8 of it, three memtables and table files of 1/16, and a level 1 of "
+                        + "eight files; BlobDB's tables hold only keys, and are 16 times smaller",
                 "enable_pipelined_write stays off, its default: on two processors it gained nothing"));
         if (form == Variant.MMAP) {
             settings.add(
@@ -120,7 +122,7 @@ final class RocksPeer extends NamedPeer {
         List<AutoCloseable> held = new ArrayList<>();
         held.add(options);
         if (form != Variant.DEFAULT) {
-            tune(options, held);
+            tune(options, held, settings.memoryBytes());
             if (forced) {
                 options.setRecycleLogFileNum(4);
             }
@@ -138,9 +140,9 @@ final class RocksPeer extends NamedPeer {
         return new RocksStore(RocksDB.open(options, directory.toString()), held, forced);
     }
 
-    private static void tune(Options options, List<AutoCloseable> held) {
+    private void tune(Options options, List<AutoCloseable> held, long memory) {
         // 0 and -1 let it choose the entry size and shard count, as its header recommends.
-        HyperClockCache cache = new HyperClockCache(CACHE, 0, -1, false);
+        HyperClockCache cache = new HyperClockCache(memory > 0 ? memory / 8 : CACHE, 0, -1, false);
         BloomFilter bloom = new BloomFilter(BLOOM_BITS);
         held.add(cache);
         held.add(bloom);
@@ -158,5 +160,13 @@ final class RocksPeer extends NamedPeer {
                         .setFilterPolicy(bloom)
                         .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash)
                         .setDataBlockHashTableUtilRatio(HASH_UTILIZATION));
+        if (memory > 0) {
+            long memtable = memory / 16;
+            long table = form == Variant.BLOB ? memtable / 16 : memtable;
+            options.setWriteBufferSize(memtable)
+                    .setMaxWriteBufferNumber(3)
+                    .setTargetFileSizeBase(table)
+                    .setMaxBytesForLevelBase(8 * table);
+        }
     }
 }

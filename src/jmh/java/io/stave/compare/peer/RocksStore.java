@@ -1,13 +1,17 @@
 package io.stave.compare.peer;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
+import org.rocksdb.Snapshot;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
@@ -16,12 +20,14 @@ final class RocksStore implements Store {
     private final RocksDB rocks;
     private final List<AutoCloseable> held;
     private final WriteOptions write;
+    private final ReadOptions latest = new ReadOptions();
 
     RocksStore(RocksDB rocks, List<AutoCloseable> held, boolean forced) {
         this.rocks = rocks;
         this.held = held;
         this.write = new WriteOptions().setSync(forced);
         held.add(0, write);
+        held.add(0, latest);
     }
 
     @Override
@@ -45,6 +51,56 @@ final class RocksStore implements Store {
             found.status();
         }
         return count;
+    }
+
+    @Override
+    public List<byte[]> getAll(List<byte[]> keys) throws RocksDBException {
+        return rocks.multiGetAsList(keys);
+    }
+
+    @Override
+    public void scan(byte[] from, byte[] to, int limit, BiConsumer<byte[], byte[]> entries) throws RocksDBException {
+        scanIn(latest, from, to, limit, entries);
+    }
+
+    @Override
+    public View snapshot() {
+        Snapshot snapshot = rocks.getSnapshot();
+        ReadOptions options = new ReadOptions().setSnapshot(snapshot);
+        return new View() {
+            @Override
+            public byte[] get(byte[] key) throws RocksDBException {
+                return rocks.get(options, key);
+            }
+
+            @Override
+            public void scan(byte[] from, byte[] to, int limit, BiConsumer<byte[], byte[]> entries)
+                    throws RocksDBException {
+                scanIn(options, from, to, limit, entries);
+            }
+
+            @Override
+            public void close() {
+                options.close();
+                rocks.releaseSnapshot(snapshot);
+            }
+        };
+    }
+
+    /** Checks the bound here: a native one costs two objects per scan, and there are no tombstones to skip. */
+    private void scanIn(ReadOptions options, byte[] from, byte[] to, int limit, BiConsumer<byte[], byte[]> entries)
+            throws RocksDBException {
+        try (RocksIterator found = rocks.newIterator(options)) {
+            found.seek(from);
+            for (int i = 0; i < limit && found.isValid(); i++, found.next()) {
+                byte[] key = found.key();
+                if (to != null && Arrays.compareUnsigned(key, to) >= 0) {
+                    break;
+                }
+                entries.accept(key, found.value());
+            }
+            found.status();
+        }
     }
 
     @Override

@@ -8,5 +8,11 @@ package io.stave.compare.peer;
  * @param keyBytes the length of every key
  * @param valueBytes the length of every value
  * @param crashed whether the last process to open the store was killed
+ * @param memoryBytes the memory limit to size caches for, or 0 for none
  */
-public record Settings(Mode mode, long keys, int keyBytes, int valueBytes, boolean crashed) {}
+public record Settings(Mode mode, long keys, int keyBytes, int valueBytes, boolean crashed, long memoryBytes) {
+    /** Without a memory limit. */
+    public Settings(Mode mode, long keys, int keyBytes, int valueBytes, boolean crashed) {
+        this(mode, keys, keyBytes, valueBytes, crashed, 0);
+    }
+}

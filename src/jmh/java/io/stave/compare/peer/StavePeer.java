@@ -2,9 +2,12 @@ package io.stave.compare.peer;
 
 import io.stave.Batch;
 import io.stave.Durability;
+import io.stave.Entry;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Range;
+import io.stave.ReadView;
+import io.stave.Snapshot;
 import io.stave.Stats;
 import io.stave.Stave;
 import java.nio.file.Path;
@@ -13,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -116,6 +120,47 @@ final class StavePeer extends NamedPeer {
         }
 
         @Override
+        public List<byte[]> getAll(List<byte[]> keys) {
+            return stave.getAll(keys);
+        }
+
+        @Override
+        public void scan(byte[] from, byte[] to, int limit, BiConsumer<byte[], byte[]> entries) {
+            scanIn(stave, from, to, limit, entries);
+        }
+
+        @Override
+        public View snapshot() {
+            Snapshot snapshot = stave.snapshot();
+            return new View() {
+                @Override
+                public byte[] get(byte[] key) {
+                    return snapshot.get(key);
+                }
+
+                @Override
+                public void scan(byte[] from, byte[] to, int limit, BiConsumer<byte[], byte[]> entries) {
+                    scanIn(snapshot, from, to, limit, entries);
+                }
+
+                @Override
+                public void close() {
+                    snapshot.close();
+                }
+            };
+        }
+
+        private static void scanIn(
+                ReadView view, byte[] from, byte[] to, int limit, BiConsumer<byte[], byte[]> entries) {
+            try (Range.Cursor<Entry> found = view.range(from, to).entries()) {
+                for (int i = 0; i < limit && found.hasNext(); i++) {
+                    Entry entry = found.next();
+                    entries.accept(entry.key(), entry.value());
+                }
+            }
+        }
+
+        @Override
         public void delete(byte[] key) {
             stave.delete(key);
         }
@@ -150,6 +195,7 @@ final class StavePeer extends NamedPeer {
             Stats stats = stave.stats();
             return Map.of(
                     "keydirBytes", (double) stats.keydir().bytes(),
+                    "segments", (double) stats.segments().size(),
                     "ownKeys", (double) stats.keys(),
                     "ownSpaceAmplification", stats.space().amplification(),
                     "ownWriteAmplification", stats.writeAmplification(),

@@ -1,5 +1,7 @@
 package io.stave.compare.peer;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -9,7 +11,7 @@ import java.util.function.Consumer;
  * An open peer. Thread-safe. The caller reuses the arrays that it passes in, so a peer that retains them must copy
  * them.
  */
-public interface Store extends AutoCloseable {
+public interface Store extends View {
     /** A bulk writer, used by one thread. */
     interface Bulk {
         /** Writes a record, now or later. */
@@ -22,8 +24,19 @@ public interface Store extends AutoCloseable {
     /** Returns when the put is acknowledged with the durability of the mode that the store was opened in. */
     void put(byte[] key, byte[] value) throws Exception;
 
-    /** Returns a copy of the value, or null. */
-    byte[] get(byte[] key) throws Exception;
+    /** Returns the values of several keys, in one call if the peer has one. */
+    default List<byte[]> getAll(List<byte[]> keys) throws Exception {
+        List<byte[]> values = new ArrayList<>(keys.size());
+        for (byte[] key : keys) {
+            values.add(get(key));
+        }
+        return values;
+    }
+
+    /** Opens a snapshot, for one thread at a time. Supported only if {@link Peer#isOrdered()}. */
+    default View snapshot() {
+        throw new UnsupportedOperationException();
+    }
 
     /**
      * Visits copies of the keys in unsigned byte order. Supported only if {@link Peer#isOrdered()}.

@@ -16,16 +16,18 @@ final class Chart {
 
     private static final int MARGIN = 20;
     private static final int PANEL_WIDTH = 400;
-    private static final int NAME_WIDTH = 112;
+    private static final int NAME_WIDTH = 124;
     private static final int MAX_BAR_WIDTH = 190;
     private static final int HEADING_HEIGHT = 46;
     private static final int ROW_HEIGHT = 26;
     private static final int BAR_HEIGHT = 16;
     private static final int FOOTER_HEIGHT = 26;
+    private static final int SECTION_HEIGHT = 46;
     private static final String STYLE = """
             <style>
             text { font: 13px system-ui, 'Segoe UI', Helvetica, Arial, sans-serif; fill: #1f2328 }
             .title { font-size: 15px; font-weight: 600 } .ours { font-weight: 600 }
+            .section { font-size: 18px; font-weight: 600 } .rule { fill: #8b949e; opacity: 0.4 }
             .note { font-size: 12px; font-weight: 400; fill: #59636e }
             .card { fill: #ffffff; stroke: #d1d9e0 } .stave { fill: #1a9c80 } .peer { fill: #a5b1c2 }
             path { stroke: #1f2328; fill: none }
@@ -36,28 +38,41 @@ final class Chart {
             </style>
             """;
 
-    private final Comparison comparison;
     private final StringBuilder body = new StringBuilder();
 
-    private Chart(Comparison comparison) {
-        this.comparison = comparison;
+    private int bottom = MARGIN;
+
+    private Chart() {}
+
+    /** Returns a chart with a section for each comparison, or an empty string if no panel has results. */
+    static String draw(List<Comparison> comparisons, List<Panel> all, String footer) {
+        Chart chart = new Chart();
+        for (Comparison comparison : comparisons) {
+            List<Panel> panels = all.stream()
+                    .filter(panel -> !comparison.results(panel.metric).isEmpty())
+                    .toList();
+            if (!panels.isEmpty()) {
+                chart.section(comparison, panels);
+            }
+        }
+        return chart.body.isEmpty() ? "" : chart.svg(footer);
     }
 
-    /** Returns the chart, or an empty string if no panel has results. */
-    static String draw(Comparison comparison, List<Panel> all, String footer) {
-        List<Panel> panels = all.stream()
-                .filter(panel -> !comparison.results(panel.metric).isEmpty())
-                .toList();
-        return panels.isEmpty() ? "" : new Chart(comparison).svg(panels, footer);
-    }
-
-    private String svg(List<Panel> panels, String footer) {
-        int top = MARGIN;
-        int bottom = top;
+    private void section(Comparison comparison, List<Panel> panels) {
+        text("section", MARGIN, bottom + 18, comparison.topic().title);
+        text("note", MARGIN + PANEL_WIDTH, bottom + 18, comparison.size());
+        body.append(format(
+                "<rect class=\"rule\" x=\"%d\" y=\"%d\" width=\"%d\" height=\"1\"/>\n",
+                MARGIN, bottom + 30, 2 * PANEL_WIDTH));
+        bottom += SECTION_HEIGHT;
+        int top = bottom;
         for (int i = 0; i < panels.size(); i++) {
             top = i % 2 == 0 ? bottom : top;
-            bottom = Math.max(bottom, panel(panels.get(i), MARGIN + i % 2 * PANEL_WIDTH, top) + MARGIN);
+            bottom = Math.max(bottom, panel(comparison, panels.get(i), MARGIN + i % 2 * PANEL_WIDTH, top) + MARGIN);
         }
+    }
+
+    private String svg(String footer) {
         text("note", MARGIN, bottom + 8, footer);
         int width = 2 * (MARGIN + PANEL_WIDTH);
         int height = bottom + FOOTER_HEIGHT;
@@ -68,7 +83,7 @@ final class Chart {
     }
 
     /** Draws a panel and returns its lower edge. */
-    private int panel(Panel panel, int left, int top) {
+    private int panel(Comparison comparison, Panel panel, int left, int top) {
         text("title", left, top + 14, panel.title);
         text("note", left, top + 32, panel.remark);
         Map<String, Spread> results = comparison.results(panel.metric);

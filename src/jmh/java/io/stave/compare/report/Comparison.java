@@ -7,49 +7,95 @@ import io.stave.compare.peer.Peers;
 import io.stave.compare.result.Cells;
 import io.stave.compare.result.Cells.Row;
 import io.stave.compare.result.Fairness;
+import io.stave.compare.result.Measurement;
 import io.stave.compare.result.Measurement.Cell;
 import io.stave.compare.result.Measurement.Status;
 import io.stave.compare.result.Run;
 import io.stave.compare.result.Spread;
+import io.stave.compare.work.PhasedWorkload;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The results of all stores for one key count and value length. */
-record Comparison(Run run, Cells cells, long keys, int valueBytes) {
+/** The results of all stores for one topic, data size and memory limit, which is 0 if there is none. */
+record Comparison(Run run, Cells cells, Topic topic, long keys, int valueBytes, long memoryBytes) {
+    /** The sections of the report, in order. */
+    enum Topic {
+        IN_MEMORY("In memory"),
+        BEYOND_MEMORY("More data than memory"),
+        SCANS("Short scans and snapshots");
+
+        final String title;
+
+        Topic(String title) {
+            this.title = title;
+        }
+
+        static Topic of(Measurement one) {
+            return PhasedWorkload.ALL.stream()
+                    .filter(work -> work.name().equals(one.work()))
+                    .map(work -> work.beyondMemory() ? BEYOND_MEMORY : SCANS)
+                    .findFirst()
+                    .orElse(IN_MEMORY);
+        }
+    }
+
     /** At a fixed rate, a median latency of hundreds of intervals is time spent in a backlog. */
     private static final double BACKLOG_MICROS = 10_000;
 
-    /** Returns one comparison per size. The first has the most measurements. */
+    /** Splits a run into comparisons, by topic. The first of a topic has the most measurements. */
     static List<Comparison> of(Run run) {
-        Cells cells = new Cells(run);
-        record Size(long keys, int valueBytes) {}
-        Map<Size, Long> counts = run.measurements().stream()
-                .map(one -> new Size(one.keys(), one.valueBytes()))
-                .collect(Collectors.groupingBy(Function.identity(), LinkedHashMap::new, Collectors.counting()));
-        return counts.keySet().stream()
-                .sorted(Comparator.comparing(counts::get, Comparator.reverseOrder()))
-                .map(size -> new Comparison(run, cells, size.keys, size.valueBytes))
+        // A failed measurement has no results, so it takes the limit from the others of its workload.
+        Map<String, Long> limits = run.measurements().stream()
+                .collect(Collectors.toMap(
+                        Measurement::work,
+                        one -> one.figures()
+                                .getOrDefault(PhasedWorkload.MEMORY_LIMIT, 0.0)
+                                .longValue(),
+                        Math::max));
+        record Group(Topic topic, long keys, int valueBytes, long memoryBytes) {}
+        Map<Group, List<Measurement>> groups = run.measurements().stream()
+                .collect(Collectors.groupingBy(
+                        one -> new Group(Topic.of(one), one.keys(), one.valueBytes(), limits.get(one.work())),
+                        LinkedHashMap::new,
+                        Collectors.toList()));
+        return groups.keySet().stream()
+                .sorted(Comparator.comparing(Group::topic)
+                        .thenComparingInt(group -> -groups.get(group).size()))
+                .map(group -> {
+                    Run part = new Run(run.facts(), run.peers(), groups.get(group));
+                    return new Comparison(
+                            part, new Cells(part), group.topic, group.keys, group.valueBytes, group.memoryBytes);
+                })
                 .toList();
     }
 
     String size() {
-        return Text.count(keys) + " keys and " + Text.count(valueBytes) + "-byte values";
+        return Text.count(keys) + " keys and " + Text.count(valueBytes) + "-byte values"
+                + (memoryBytes == 0 ? "" : " in " + Unit.BYTES.text(memoryBytes).replace(".00", "") + " of memory");
     }
 
     String name(String peer) {
-        return run.peers().get(peer).title();
+        return topic == Topic.BEYOND_MEMORY && peer.equals(LimitPeer.NAME)
+                ? "bare reads"
+                : run.peers().get(peer).title();
+    }
+
+    /** The stores, followed by the machine's limit. */
+    private List<String> peers() {
+        return run.peers().keySet().stream()
+                .sorted(Comparator.comparing(LimitPeer.NAME::equals))
+                .toList();
     }
 
     /** The results by peer. Throws if stores that fsync would be compared with stores that do not. */
     Map<String, Spread> results(Metric metric) {
         Map<String, Spread> results = new LinkedHashMap<>();
-        for (String peer : run.peers().keySet()) {
+        for (String peer : peers()) {
             cells.spread(cell(metric), row(metric, peer), metric.figure()).ifPresent(one -> results.put(peer, one));
         }
         Fairness.check(results.keySet().stream()
@@ -98,7 +144,7 @@ record Comparison(Run run, Cells cells, long keys, int valueBytes) {
     String table(List<Metric> metrics) {
         List<Metric> rows =
                 metrics.stream().filter(metric -> !results(metric).isEmpty()).toList();
-        List<String> peers = run.peers().keySet().stream()
+        List<String> peers = peers().stream()
                 .filter(peer -> rows.stream().anyMatch(row -> !text(row, peer).isEmpty()))
                 .toList();
         if (rows.isEmpty()) {

@@ -1,6 +1,8 @@
 package io.stave.compare.report;
 
 import io.stave.compare.peer.WriteMethod;
+import io.stave.compare.work.Phase;
+import io.stave.compare.work.PhasedWorkload;
 import io.stave.compare.work.Results;
 import io.stave.compare.work.Workload;
 import io.stave.compare.work.Workloads;
@@ -13,13 +15,14 @@ import java.util.Set;
  * are never compared with batches.
  *
  * @param work the workload
+ * @param subject the title of the workload or phase
  * @param way the write method
  * @param figure the result's name in a measurement
  * @param label what distinguishes the row from the workload's other rows; empty for the rate
  * @param unit the unit
  * @param kind where and how it is shown
  */
-record Metric(Workload work, WriteMethod way, String figure, String label, Unit unit, Kind kind) {
+record Metric(Workload work, String subject, WriteMethod way, String figure, String label, Unit unit, Kind kind) {
     enum Kind {
         /** On the summary page. */
         HEADLINE,
@@ -44,9 +47,16 @@ record Metric(Workload work, WriteMethod way, String figure, String label, Unit 
             for (Workload work : Workloads.all()) {
                 if (work.name().startsWith(group)) {
                     for (WriteMethod way : WriteMethod.values()) {
-                        all.addAll(of(group, new Metric(work, way, Results.RATE, "", Unit.RATE, Kind.DETAIL)));
+                        all.addAll(of(
+                                group, new Metric(work, work.title(), way, Results.RATE, "", Unit.RATE, Kind.DETAIL)));
                     }
                 }
+            }
+        }
+        for (PhasedWorkload work : PhasedWorkload.ALL) {
+            work.phases().forEach(phase -> all.addAll(of(work, phase)));
+            if (!work.beyondMemory()) {
+                all.add(new Metric(work, "Segments", WriteMethod.PUT, "segments", "", Unit.COUNT, Kind.CONTEXT));
             }
         }
         return List.copyOf(all);
@@ -80,6 +90,25 @@ record Metric(Workload work, WriteMethod way, String figure, String label, Unit 
         };
     }
 
+    private static List<Metric> of(PhasedWorkload work, Phase phase) {
+        Metric rate = new Metric(
+                work, phase.title(), WriteMethod.PUT, phase.figure(Results.RATE), "", Unit.RATE, Kind.HEADLINE);
+        List<Metric> all = new ArrayList<>(List.of(rate));
+        all.add(rate.with(phase.figure("cpuMicros"), "CPU", Unit.MICROS, Kind.DETAIL));
+        if (work.beyondMemory()) {
+            all.add(rate.with(phase.figure("diskReadBytes"), "read from disk", Unit.BYTES, Kind.CONTEXT));
+        } else if (phase == Phase.PUT_AND_SCAN || phase == Phase.EMPTY_SCAN) {
+            all.add(rate.with(phase.figure("readCalls"), "read system calls", Unit.NUMBER, Kind.CONTEXT));
+            all.add(rate.with(phase.figure("allocatedBytes"), "Java heap allocated", Unit.BYTES, Kind.CONTEXT));
+        }
+        if (phase == Phase.DURABLE) {
+            all.add(rate.with(phase.figure("diskWrittenBytes"), "written to disk", Unit.BYTES, Kind.DETAIL));
+            all.add(rate.with(phase.figure("putP99Micros"), "p99", Unit.MICROS, Kind.HEADLINE));
+            all.add(rate.with(phase.figure("mergingShare"), "time with a merge running", Unit.SHARE, Kind.CONTEXT));
+        }
+        return all;
+    }
+
     private static List<Metric> latencies(Metric base) {
         List<Metric> all = new ArrayList<>();
         for (String operation : List.of("put", "get")) {
@@ -100,8 +129,13 @@ record Metric(Workload work, WriteMethod way, String figure, String label, Unit 
                 .orElseThrow();
     }
 
+    /** The rate of a phase with more data than memory. */
+    static Metric beyondMemory(Phase phase) {
+        return named(phase == Phase.DURABLE ? "cold-durable" : "cold-reads", phase.figure(Results.RATE));
+    }
+
     private Metric with(String figure, String label, Unit unit, Kind kind) {
-        return new Metric(work, way, figure, label, unit, kind);
+        return new Metric(work, subject, way, figure, label, unit, kind);
     }
 
     String title() {
@@ -117,6 +151,6 @@ record Metric(Workload work, WriteMethod way, String figure, String label, Unit 
                     case BATCH -> ", batches of " + Text.count(WriteMethod.BATCH_RECORDS);
                     case ASYNC -> ", asynchronous puts";
                 };
-        return work.title() + (bulk ? method : "");
+        return subject + (bulk ? method : "");
     }
 }

@@ -1,11 +1,15 @@
 package io.stave.compare.report;
 
+import io.stave.compare.result.Measurement;
+import io.stave.compare.result.Measurement.Status;
 import io.stave.compare.result.Run;
+import io.stave.compare.work.Phase;
 import io.stave.compare.work.Results;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The explanatory text of the report. */
 final class PageText {
@@ -23,7 +27,7 @@ final class PageText {
                     + " `/proc/self/io` per byte of keys and values. Memory is RssAnon, which includes the Java heap but"
                     + " not the page cache.");
 
-    /** The description of each group of workloads, by prefix of the name. */
+    /** The description of each group of workloads, by a pattern for the start of the name. */
     private static final List<Map.Entry<String, String>> WORKLOADS = List.of(
             Map.entry(
                     "load",
@@ -54,44 +58,73 @@ final class PageText {
             Map.entry(
                     "reopen",
                     "**Open.** The time from the call to the first value, with classes and native libraries loaded."
-                            + " After SIGKILL, a sample of the acknowledged puts is looked up."));
+                            + " After SIGKILL, a sample of the acknowledged puts is looked up."),
+            Map.entry(
+                    "(large-)?scans|cold",
+                    "**Scans, and more data than memory.** Each store is filled once, untimed and in random order; LMDB in key"
+                            + " order, its best case. The rounds then alternate between the stores, and all reads of a"
+                            + " round share one JVM. Keys are uniformly random. CPU time and I/O are those of the whole"
+                            + " process, per operation. In memory, the files are read first instead of every key."),
+            Map.entry(
+                    "cold",
+                    "**Memory limit.** The JVM starts in a memory cgroup with the store's files evicted, and reads are timed"
+                            + " after random gets have filled the cache. *Bare reads* are one `pread` and a checksum on"
+                            + " Stave's files. Before durable overwrites, stores that merge get half as many overwrites"
+                            + " as they have keys, and 5% more in each round. These run five times as long as reads."));
 
     private PageText() {}
 
-    static String introduction(Comparison main) {
-        Run run = main.run();
+    static String introduction(Run run) {
         String repeated = run.facts().keySet().stream().anyMatch(name -> name.startsWith(Run.REPEATED))
                 ? " Some were [measured again](performance/RESULTS.md#machine) later."
                 : "";
         return "# Performance\n\n"
-                + paragraph(
-                        "Stave and other embedded key-value stores, each tuned as its documentation recommends, with "
-                                + main.size() + ". The results are from commit " + fact(run, "commit")
-                                + ", measured on "
-                                + date(run) + " on " + fact(run, "CPUs") + " CPUs (" + fact(run, "CPU") + ")."
-                                + repeated);
+                + paragraph("Stave and other embedded key-value stores, each tuned as its documentation recommends."
+                        + " The results are from commit " + fact(run, "commit")
+                        + ", measured on "
+                        + date(run) + " on " + fact(run, "CPUs") + " CPUs (" + fact(run, "CPU") + ")."
+                        + repeated);
     }
 
-    static String legend(Run run) {
-        String results = run.rounds() == 1
-                ? "Each result is from a single round."
-                : "Each result is the median of " + run.rounds() + " rounds, with minimum and maximum in parentheses.";
+    static String legend() {
         return paragraph(
-                results + " The ratio says how many times better Stave's result is; **bold** results are better"
-                        + " than Stave's. An empty cell means not supported or not measured.");
+                "Each result is the median of its rounds, with minimum and maximum in parentheses. The ratio says how"
+                        + " many times better Stave's result is; **bold** results are better than Stave's. An empty cell"
+                        + " means not supported or not measured.");
+    }
+
+    /** Says what a table measures, or why it was skipped. */
+    static String caption(Comparison comparison) {
+        List<Measurement> all = comparison.run().measurements();
+        if (all.stream().allMatch(one -> one.status() == Status.SKIPPED)) {
+            return paragraph("Skipped: " + all.get(0).reason() + ".");
+        }
+        // A phased workload has its own fact, which starts with its commit.
+        List<String> commits = all.stream()
+                .flatMap(one -> Stream.ofNullable(comparison.run().facts().get(one.work())))
+                .map(fact -> fact.split(",")[0])
+                .distinct()
+                .toList();
+        int rounds = comparison.run().rounds();
+        return paragraph(comparison.size()
+                + (comparison.topic() == Comparison.Topic.BEYOND_MEMORY
+                        ? ", which includes the JVM and the page cache; "
+                        : ", all in the page cache; ")
+                + (rounds == 1 ? "a single round." : rounds + " rounds.")
+                + (commits.isEmpty() ? "" : " Measured at " + enumerate(commits) + "."));
     }
 
     static String image(String path) {
         return "![Bar charts of loads, overwrites, gets and durable puts per second](" + path + ")\n\n";
     }
 
-    static String chartFooter(Comparison main) {
-        int rounds = main.run().rounds();
-        return main.size() + ", " + fact(main.run(), "CPUs") + " CPUs. Higher is better."
-                + (rounds == 1 ? "" : " Bars are medians of " + rounds + " rounds; lines span minimum to maximum.");
+    static String chartFooter(Run run) {
+        return fact(run, "CPUs") + " CPUs. Higher is better."
+                + (run.rounds() == 1 ? "" : " Bars are medians; lines span minimum to maximum.");
     }
 
-    static String readme(Comparison main, String chart, String page) {
+    static String readme(List<Comparison> featured, String chart, String page) {
+        Comparison main = featured.get(0);
         List<String> ratios = new ArrayList<>();
         for (Map.Entry<String, String> work : List.of(
                 Map.entry("load", "unsynced loads"),
@@ -105,13 +138,34 @@ final class PageText {
                 ? ""
                 : "With " + main.size() + " in the page cache, on " + fact(main.run(), "CPUs")
                         + " CPUs, one thread's throughput relative to tuned RocksDB is "
-                        + String.join(", ", ratios).replaceFirst(", ([^,]*)$", " and $1") + ". "
+                        + enumerate(ratios) + ". "
                         + main.advantage(Metric.named("durable-64", Results.RATE), ROCKSDB)
                                 .map(ratio -> "With 64 threads, durable puts reach " + Text.times(ratio) + ". ")
                                 .orElse("");
         return image(chart)
-                + paragraph(lead + "[PERFORMANCE.md](" + page
+                + paragraph(lead + featured.stream().map(PageText::beyondMemory).collect(Collectors.joining())
+                        + "[PERFORMANCE.md](" + page
                         + ") has latencies, disk use, and the workloads in which other stores win.");
+    }
+
+    private static String beyondMemory(Comparison comparison) {
+        List<String> ratios = new ArrayList<>();
+        for (Map.Entry<Phase, String> phase : List.of(
+                Map.entry(Phase.GET_16, "gets from 16 threads"),
+                Map.entry(Phase.GET_ALL, "`getAll`"),
+                Map.entry(Phase.LONG_SCAN, "scans"),
+                Map.entry(Phase.DURABLE, "durable overwrites"))) {
+            comparison
+                    .advantage(Metric.beyondMemory(phase.getKey()), ROCKSDB)
+                    .ifPresent(ratio -> ratios.add(Text.times(ratio) + " for " + phase.getValue()));
+        }
+        return ratios.isEmpty()
+                ? ""
+                : "With " + comparison.size() + ", the ratio to RocksDB is " + enumerate(ratios) + ". ";
+    }
+
+    private static String enumerate(List<String> items) {
+        return String.join(", ", items).replaceFirst(", ([^,]*)$", " and $1");
     }
 
     static String links() {
@@ -121,11 +175,15 @@ final class PageText {
                         + "(performance/DECISIONS.md#compression) are measured separately.");
     }
 
-    static String losses(List<String> points) {
+    static String losses(List<String> points, boolean otherTopics) {
         return "## Where other stores win\n\n"
                 + (points.isEmpty()
-                        ? paragraph("No store beats Stave by 10% or more in these workloads.")
-                        : paragraph("Other stores beat Stave by 10% or more in these workloads:") + list(points))
+                        ? paragraph("No store beats Stave by 10% or more in the in-memory workloads.")
+                        : paragraph("Other stores beat Stave by 10% or more in these in-memory workloads:")
+                                + list(points))
+                + (otherTopics
+                        ? paragraph("For scans, and with more data than memory, see the bold results above.")
+                        : "")
                 + paragraph(
                         "Chronicle Map overwrites in place, must be sized in advance, and neither fsyncs nor verifies"
                                 + " a checksum on a get. Stave appends, and merges (compacts) the garbage later, which costs disk"
@@ -141,7 +199,7 @@ final class PageText {
                         "Compare results only within a run. The machine is virtual: its slow system calls (0.9 µs) and page"
                                 + " faults (9 to 13 µs) favor Stave, which needs few of either. It also returns free memory to its host,"
                                 + " so loads vary between runs by up to a factor of three, overwrites by 40% and gets by 20%."
-                                + " Background threads share the CPUs with the workload, and all data fits in the page cache."
+                                + " Background threads share the CPUs with the workload."
                                 + " These benchmarks do not cover slow disks or weeks of operation.");
     }
 
@@ -150,7 +208,8 @@ final class PageText {
                 ## Measuring it again
 
                 ```
-                ./bench publish                    # this page, RESULTS.md and the README's chart: 30 minutes, 10 GB of disk
+                ./bench publish                    # this page, RESULTS.md and the README's chart: 90 minutes, 64 GB of disk
+                ./bench publish beyond-memory      # one part, which needs root for its cgroup; also scans and large-scans
                 ./bench publish --works=overwrite  # repeat some workloads and keep the other results
                 ./bench report                     # write the pages again from performance/results.json
                 ./bench                            # list the other commands, for more stores, workloads and sizes
@@ -167,7 +226,7 @@ final class PageText {
     static String method(Run run) {
         List<String> workloads = WORKLOADS.stream()
                 .filter(group ->
-                        run.measurements().stream().anyMatch(one -> one.work().startsWith(group.getKey())))
+                        run.measurements().stream().anyMatch(one -> one.work().matches("(" + group.getKey() + ").*")))
                 .map(Map.Entry::getValue)
                 .toList();
         return "## Workloads\n\n" + list(workloads) + "## Method\n\n" + list(METHOD);

@@ -5,6 +5,7 @@ import io.stave.compare.report.Metric.Kind;
 import io.stave.compare.result.Measurement;
 import io.stave.compare.result.Measurement.Status;
 import io.stave.compare.result.Run;
+import io.stave.compare.work.Phase;
 import io.stave.compare.work.Results;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -44,11 +45,18 @@ public final class Report {
             new Panel(
                     "Durable put",
                     "64 threads, fsync before each put returns",
-                    Metric.named("durable-64", Results.RATE)));
+                    Metric.named("durable-64", Results.RATE)),
+            new Panel("Get", "random keys, 16 threads", Metric.beyondMemory(Phase.GET_16)),
+            new Panel("Get of 100 keys at once", "keys per second, 1 thread", Metric.beyondMemory(Phase.GET_ALL)),
+            new Panel("Scan of 100 entries", "entries per second, 1 thread", Metric.beyondMemory(Phase.LONG_SCAN)),
+            new Panel("Durable overwrite", "64 threads, with merges", Metric.beyondMemory(Phase.DURABLE)));
 
     private final Run run;
     private final List<Comparison> comparisons;
     private final Comparison main;
+
+    /** The comparisons on the summary page. */
+    private final List<Comparison> featured;
 
     /** Prepares the report of a run that has at least one measurement. */
     public Report(Run run) {
@@ -58,11 +66,14 @@ public final class Report {
         this.run = run;
         comparisons = Comparison.of(run);
         main = comparisons.get(0);
+        featured = comparisons.stream()
+                .filter(one -> one == main || one.topic() != Comparison.Topic.IN_MEMORY)
+                .toList();
     }
 
     /** Replaces the report in a documentation directory, and updates the README next to it if there is one. */
     public void write(Path docs) throws IOException {
-        String chart = Chart.draw(main, PANELS, PageText.chartFooter(main));
+        String chart = Chart.draw(featured, PANELS, PageText.chartFooter(run));
         String summary = summary(!chart.isEmpty());
         String details = details();
         Path directory = Files.createDirectories(docs.resolve(DATA).getParent());
@@ -83,7 +94,8 @@ public final class Report {
     private void updateReadme(Path docs) throws IOException {
         Path readme = docs.resolveSibling("README.md");
         if (Files.exists(readme)) {
-            String section = PageText.readme(main, docs.getFileName() + "/" + CHART, docs.getFileName() + "/" + PAGE);
+            String section =
+                    PageText.readme(featured, docs.getFileName() + "/" + CHART, docs.getFileName() + "/" + PAGE);
             Files.writeString(
                     readme,
                     README_SECTION.matcher(Files.readString(readme)).replaceFirst(Matcher.quoteReplacement(section)));
@@ -91,26 +103,41 @@ public final class Report {
     }
 
     private String summary(boolean hasChart) {
-        return PageText.introduction(main)
+        return PageText.introduction(run)
                 + (hasChart ? PageText.image(CHART) : "")
-                + PageText.legend(run)
-                + main.table(Metric.ALL.stream()
-                        .filter(metric -> metric.kind() == Kind.HEADLINE)
-                        .toList())
+                + PageText.legend()
                 + PageText.links()
-                + PageText.losses(losses())
+                + sections()
+                + PageText.losses(
+                        losses(), featured.stream().anyMatch(one -> one.topic() != Comparison.Topic.IN_MEMORY))
                 + PageText.limits()
                 + PageText.commands();
     }
 
-    /** One point per store that beats Stave in any metric, at any size. */
+    private String sections() {
+        List<Metric> headlines = Metric.ALL.stream()
+                .filter(metric -> metric.kind() == Kind.HEADLINE)
+                .toList();
+        StringBuilder text = new StringBuilder();
+        Comparison.Topic topic = null;
+        for (Comparison comparison : featured) {
+            if (comparison.topic() != topic) {
+                topic = comparison.topic();
+                text.append("## ").append(topic.title).append("\n\n");
+            }
+            text.append(PageText.caption(comparison)).append(comparison.table(headlines));
+        }
+        return text.toString();
+    }
+
+    /** One point per store that beats Stave in any in-memory metric. The other topics show all rates on the page. */
     private List<String> losses() {
         List<String> points = new ArrayList<>();
         for (String peer : run.peers().keySet()) {
             for (Comparison comparison : comparisons) {
                 Map<String, String> labels = new LinkedHashMap<>();
                 for (Metric metric : Metric.ALL) {
-                    if (comparison.loses(metric, peer, CLEARLY)) {
+                    if (comparison.topic() == Comparison.Topic.IN_MEMORY && comparison.loses(metric, peer, CLEARLY)) {
                         String label = metric.unit() == Unit.RATE ? "throughput" : metric.label();
                         labels.merge(metric.workload(), label, (first, next) -> first + ", " + next);
                     }
@@ -131,7 +158,7 @@ public final class Report {
         StringBuilder page = new StringBuilder(PageText.details(run));
         for (Comparison comparison : comparisons) {
             String table = comparison.table(Metric.ALL.stream()
-                    .filter(metric -> comparison != main || metric.kind() != Kind.HEADLINE)
+                    .filter(metric -> !featured.contains(comparison) || metric.kind() != Kind.HEADLINE)
                     .toList());
             page.append(table.isEmpty() ? "" : "## " + comparison.size() + "\n\n" + table);
         }

@@ -1,6 +1,12 @@
 package io.stave.compare.work;
 
 import io.stave.compare.peer.Store;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Locale;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -30,6 +36,24 @@ final class CacheWarmer {
             read(store, context, values, half, context.keyCount());
         } finally {
             first.get();
+        }
+    }
+
+    /** Reads a store's files into the page cache, for stores with too many keys to read each. */
+    static void files(Path directory) throws IOException {
+        ByteBuffer buffer = ByteBuffer.allocateDirect(1 << 20);
+        for (Path file : Directories.files(directory)) {
+            // Closing a descriptor of the lock file would release the store's lock.
+            if (file.getFileName().toString().toLowerCase(Locale.ROOT).startsWith("lock")) {
+                continue;
+            }
+            try (FileChannel channel = FileChannel.open(file)) {
+                while (channel.read(buffer) >= 0) {
+                    buffer.clear();
+                }
+            } catch (NoSuchFileException e) {
+                // A merge has replaced it.
+            }
         }
     }
 

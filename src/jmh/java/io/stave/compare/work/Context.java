@@ -17,17 +17,25 @@ import java.nio.file.Path;
  * @param valueBytes the length of every value
  * @param seconds the duration of timed workloads
  * @param seed the seed for values and the order of operations
+ * @param memoryBytes the memory limit of the measured processes, or 0 for none
  */
 public record Context(
-        Peer peer, WriteMethod way, Path directory, long keyCount, int valueBytes, double seconds, long seed) {
+        Peer peer,
+        WriteMethod way,
+        Path directory,
+        long keyCount,
+        int valueBytes,
+        double seconds,
+        long seed,
+        long memoryBytes) {
     /** The same with another number of keys. */
     Context withKeys(long count) {
-        return new Context(peer, way, directory, count, valueBytes, seconds, seed);
+        return new Context(peer, way, directory, count, valueBytes, seconds, seed, memoryBytes);
     }
 
     /** The same in another directory. */
     Context in(Path elsewhere) {
-        return new Context(peer, way, elsewhere, keyCount, valueBytes, seconds, seed);
+        return new Context(peer, way, elsewhere, keyCount, valueBytes, seconds, seed, memoryBytes);
     }
 
     Values values() {
@@ -35,7 +43,7 @@ public record Context(
     }
 
     Store open(Mode mode, boolean crashed) throws Exception {
-        return peer.open(directory, new Settings(mode, keyCount, Keys.BYTES, valueBytes, crashed));
+        return peer.open(directory, new Settings(mode, keyCount, Keys.BYTES, valueBytes, crashed, memoryBytes));
     }
 
     /** Bytes of keys and values of the loaded store. */

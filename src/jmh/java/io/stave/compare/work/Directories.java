@@ -11,6 +11,13 @@ import java.util.stream.Stream;
 public final class Directories {
     private Directories() {}
 
+    /** {@return the regular files in a directory} */
+    public static List<Path> files(Path directory) throws IOException {
+        try (Stream<Path> all = Files.list(directory)) {
+            return all.filter(Files::isRegularFile).toList();
+        }
+    }
+
     /** Recursively deletes a directory if it exists. */
     public static void delete(Path directory) throws IOException {
         if (!Files.exists(directory)) {

@@ -21,6 +21,28 @@ public final class ProcessStats {
         return io.getOrDefault("write_bytes", 0L);
     }
 
+    /** {@return the bytes that this process has read from storage, not from the page cache} */
+    public static long readBytes() throws IOException {
+        return read(IO).getOrDefault("read_bytes", 0L);
+    }
+
+    /** What all threads have consumed so far, by the name of the result. */
+    static Map<String, Long> costs() throws IOException {
+        Map<String, Long> io = read(IO);
+        return Map.of(
+                "cpuMicros",
+                        ProcessHandle.current()
+                                        .info()
+                                        .totalCpuDuration()
+                                        .orElseThrow()
+                                        .toNanos()
+                                / 1_000,
+                "diskReadBytes", io.get("read_bytes"),
+                "diskWrittenBytes", io.get("write_bytes"),
+                "readCalls", io.get("syscr"),
+                "readCallBytes", io.get("rchar"));
+    }
+
     /** {@return the resident memory of another process} */
     public static long residentBytes(long pid) throws IOException {
         return (long) kibibytes(read(Path.of("/proc", Long.toString(pid), "status")), "VmRSS");

@@ -40,7 +40,9 @@ final class WorkerGroup {
                     try {
                         Worker hand = hiring.hand(thread);
                         barrier.await();
-                        until(hand, warmup);
+                        if (warmup > 0) {
+                            until(hand, warmup);
+                        }
                         barrier.await();
                         return until(hand, seconds);
                     } finally {

@@ -3,6 +3,7 @@ package io.stave.compare.work;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.stream.Stream;
 
 /** The registry of all workloads, in execution order. Those that modify the store heavily come last. */
 public final class Workloads {
@@ -52,18 +53,15 @@ public final class Workloads {
         return List.copyOf(works);
     }
 
-    /** {@return all workloads, in order} */
+    /** {@return the workloads that start from a new store in each round, in order} */
     public static List<Workload> all() {
         return ALL;
     }
 
-    /** {@return the workload with that name, including the one that gets killed} */
+    /** {@return the workload with that name, including phased and auxiliary ones} */
     public static Workload named(String name) {
-        Workload doomed = new KilledWorkload();
-        if (doomed.name().equals(name)) {
-            return doomed;
-        }
-        return ALL.stream()
+        return Stream.of(ALL, PhasedWorkload.ALL, List.of(new KilledWorkload(), FillWorkload.FILL, FillWorkload.AGE))
+                .<Workload>flatMap(List::stream)
                 .filter(work -> work.name().equals(name))
                 .findFirst()
                 .orElseThrow(() -> new NoSuchElementException("unknown workload: " + name));

@@ -98,6 +98,28 @@ class ReportTest {
     }
 
     @Test
+    void resultsBeyondMemoryHaveTheirOwnSectionEvenAtTheSameSize() throws IOException {
+        Path readme = Files.writeString(root.resolve("README.md"), "## Performance\n\n## B\n");
+        String page = page(
+                List.of(cold("stave", 30), cold("rocksdb-tuned", 20), measured("get-1", "stave", 900)),
+                "PROCESS_CRASH");
+        int section = page.indexOf("## More data than memory\n\n1,000 keys and 1,024-byte values in 2 GiB of memory");
+        assertTrue(page.substring(0, section).contains("| Get, 1 thread | 900/s |"), page);
+        assertTrue(page.substring(section).contains("| Get, 16 threads | 30.0/s | 20.0/s, 1.50× |"), page);
+        String chart = Files.readString(root.resolve("docs/performance/overview.svg"));
+        assertTrue(chart.matches("(?s).*In memory.*900/s.*More data than memory.*30.0/s.*"), chart);
+        assertTrue(Files.readString(readme).replace('\n', ' ').contains("1.50× for gets from 16 threads"));
+    }
+
+    @Test
+    void skippedPartIsShownWithItsReason() throws IOException {
+        Measurement skipped =
+                new Measurement(0, "cold-reads", "stave", "PUT", 1_000, 1024, Status.SKIPPED, "no cgroup", 0, Map.of());
+        String page = page(List.of(measured("get-1", "stave", 900), skipped), "PROCESS_CRASH");
+        assertTrue(page.contains("## More data than memory\n\nSkipped: no cgroup."), page);
+    }
+
+    @Test
     void linesBreakBetweenWords() {
         String text = "word ".repeat(50).strip();
         String wrapped = Text.wrap(text, "  ");
@@ -141,5 +163,10 @@ class ReportTest {
     private static Measurement latency(String peer, double micros) {
         return new Measurement(
                 0, "latency", peer, "PUT", 1_000, 1024, Status.OK, "", 1, Map.of("putP99Micros", micros));
+    }
+
+    private static Measurement cold(String peer, double rate) {
+        Map<String, Double> figures = Map.of("get16.opsPerSecond", rate, "memoryLimitBytes", (double) (2L << 30));
+        return new Measurement(0, "cold-reads", peer, "PUT", 1_000, 1024, Status.OK, "", 1, figures);
     }
 }

@@ -8,8 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Properties;
 import java.util.Set;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests that every store gets the same generated keys and values, and that a wrong value is detected. */
@@ -93,5 +95,19 @@ class DataTest {
         assertEquals(2_000, kinds[Trace.READ_MODIFY_WRITE], 300);
         assertEquals(2_000, kinds[Trace.INSERT], 300);
         assertEquals(0, kinds[Trace.UPDATE]);
+    }
+
+    @Test
+    void fillWritesEveryKeyOnceAndScattersNeighbors() {
+        for (int count : new int[] {1_000, 1_024, 2_049}) {
+            List<Long> order = FillWorkload.shuffled(count).boxed().toList();
+            assertEquals(
+                    LongStream.range(0, count).boxed().toList(),
+                    order.stream().sorted().toList());
+            long close = LongStream.range(1, count)
+                    .filter(number -> Math.abs(order.indexOf(number) - order.indexOf(number - 1)) < 5)
+                    .count();
+            assertTrue(close < count / 20, close + " neighbors are written together");
+        }
     }
 }
