@@ -2,6 +2,7 @@ package io.stave.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
 import io.stave.Options;
@@ -69,10 +70,12 @@ class SharedThreadsTest {
 
     @Test
     void readOnlyStoreLeavesNoThread(@TempDir Path path) throws IOException {
-        try (Stave store = Stave.open(path)) {
+        try (Stave store = Engine.open(RealDirectory.open(path), Options.defaults(), true)) {
             store.put(KEY, KEY);
+            StoreInternals.saveTables(store, table -> table == StoreInternals.tableOf(store, KEY));
         }
         try (ReadOnlyStave reader = ReadOnlyEngine.open(RealDirectory.open(path), OPTIONS, threads.settings)) {
+            assertTrue(reader.recoveryReport().keydirRestored());
             assertEquals(1, reader.stats().keys());
         }
         assertEquals(List.of(), threads.alive());

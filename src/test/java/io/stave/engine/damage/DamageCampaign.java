@@ -117,9 +117,12 @@ final class DamageCampaign {
 
     private void checkOutcome(long number, boolean reads, boolean keepUsing) {
         DamageChecker checker = new DamageChecker(cases.apply(number));
+        if (checker.mayFailAfterOpen()) {
+            checker.readDuringLoad();
+            return;
+        }
         if (reads) {
             this.reads.get(checker.read()).incrementAndGet();
-            checker.readFromHints();
         }
         writes.get(checker.write(keepUsing)).incrementAndGet();
     }

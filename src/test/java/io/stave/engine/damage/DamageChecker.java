@@ -10,6 +10,7 @@ import io.stave.StoreIOException;
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.common.EngineSettings;
+import io.stave.engine.format.image.TableFile;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Operation;
 import io.stave.engine.io.SimulatedDirectory;
@@ -79,32 +80,37 @@ final class DamageChecker {
         return verdict;
     }
 
-    /**
-     * Opens the store like a large one, which serves from its hints. Damage that an eager open rejects may then surface
-     * only when a key is read, but never as a wrong value.
-     */
-    void readFromHints() {
+    /** Whether the keydir image may let the store open although a segment and its hint are both damaged. */
+    boolean mayFailAfterOpen() {
+        return !image.files(".table").isEmpty()
+                && image.files(".hint").stream()
+                        .anyMatch(hint -> touched.contains(hint) && touched.contains(hint.replace(".hint", ".seg")));
+    }
+
+    /** Reads such a store. The damage may surface in a get or in the keydir load, but never as a wrong value. */
+    void readDuringLoad() {
         SimulatedDirectory disk = store.disk();
-        try (ReadOnlyStave open =
-                ReadOnlyEngine.open(guarded(disk), StoreImageBuilder.OPTIONS, EngineSettings.INLINE)) {
+        try (Stave open = Engine.open(guarded(disk), StoreImageBuilder.OPTIONS, true)) {
             ObservedState observed = ObservedState.of(open, image.keys());
-            // If a segment and its hint are both damaged, a lookup cannot prove that a key is absent either.
-            observed.damaged()
-                    .entrySet()
-                    .removeIf(failed ->
-                            !image.contents().containsKey(failed.getKey()) && isDamagedWithItsHint(failed.getValue()));
-            int unused = state(observed);
+            if (touched.stream().anyMatch(TableFile::isName)) {
+                // Without its table, a lookup cannot prove that a key is absent either.
+                observed.damaged().keySet().retainAll(image.contents().keySet());
+            }
+            checkCut(state(observed), open.recoveryReport());
+            int unused = state(ObservedState.of(open, image.keys()));
         } catch (StaveException e) {
             checkRefusal(e);
         }
         require(disk.leaks().isEmpty(), "not released: " + disk.leaks());
     }
 
-    private boolean isDamagedWithItsHint(StaveException e) {
-        return e instanceof CorruptionException damage
-                && damage.file().endsWith(".seg")
-                && touched.contains(damage.file())
-                && touched.contains(damage.file().replace(".seg", ".hint"));
+    /** Damage to a table costs only that table (I17). */
+    private void checkIntactTablesAreUsed(RecoveryReport report) {
+        if (touched.stream().noneMatch(this::isEssential) && !touched.containsAll(image.files(".table"))) {
+            require(report.keydirRestored(), "the keydir image was not used: " + report);
+            require(report.keydirRejected() == null || touched.stream().anyMatch(TableFile::isName),
+                    "an intact table was rejected: " + report);
+        }
     }
 
     /**
@@ -124,6 +130,7 @@ final class DamageChecker {
             observed = ObservedState.of(open, image.keys());
             state = state(observed);
             checkCut(state, open.recoveryReport());
+            checkIntactTablesAreUsed(open.recoveryReport());
             if (keepUsing) {
                 require(
                         observed.held().equals(ObservedState.walk(open, image.keys())),

@@ -1,9 +1,13 @@
 package io.stave.engine.damage;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.TestDepth;
 import io.stave.engine.damage.DamageChecker.Verdict;
+import io.stave.engine.format.image.TableFile;
+import io.stave.engine.io.FileHeader;
+import io.stave.engine.keydir.SavedTable;
 import io.stave.engine.support.Silence;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +49,8 @@ class DamageTest {
             StoreImages.SMALL_CRASHED,
             StoreImages.SMALL_BLOBS,
             StoreImages.SMALL_COMPRESSED,
-            StoreImages.LARGE_BLOBS);
+            StoreImages.LARGE_BLOBS,
+            StoreImages.STALE_TABLES);
 
     /**
      * One case in this many damages {@link StoreImages#LONG_SEGMENTS}, which takes as long as dozens of others. Not a
@@ -77,6 +82,50 @@ class DamageTest {
         assertTrue(campaign.count(Verdict.REFUSED) > 0 && campaign.count(Verdict.AS_BEFORE) > 0, campaign::toString);
         Verdict partly = small == StoreImages.SMALL_CRASHED ? Verdict.CUT : Verdict.KEYS_DAMAGED;
         assertTrue(campaign.count(partly) > 0, campaign::toString);
+    }
+
+    /** Tables are mostly empty slots, so a sample of their bits suffices. */
+    @Test
+    void damagedTableOfTheKeydirImageLosesNothing() {
+        StoreImage image = StoreImages.SMALL_TABLES.get();
+        List<DamagedStore> all = new ArrayList<>();
+        assertEquals(2, image.files(".table").size());
+        for (String table : image.files(".table")) {
+            byte[] bytes = image.file(table);
+            for (int at = 0; at < bytes.length; at++) {
+                if (bytes[at] != 0 || at % 256 == 0) {
+                    all.add(new DamagedStore(image).flip(table, at * 8L + at % 8));
+                }
+                if (at % 256 == 0) {
+                    all.add(new DamagedStore(image).length(table, at));
+                }
+            }
+        }
+        DamageCampaign campaign = run(new DamageCampaign("tables", 0, all.size(), number -> all.get((int) number)), 10, 20);
+        assertEquals(all.size(), campaign.count(Verdict.AS_BEFORE), campaign::toString);
+    }
+
+    /** Covers every combination of damage to two segments, their hints and the tables of their keys. */
+    @Test
+    void damageThatACompleteKeydirImageHidesFromTheOpenYieldsNoWrongData() {
+        StoreImage image = StoreImages.ALL_TABLES.get();
+        List<String> files = new ArrayList<>(image.files(".seg"));
+        files.addAll(image.files(".hint"));
+        image.files(".table").stream().filter(table -> image.file(table).length > SavedTable.BLOCK_LENGTH).forEach(files::add);
+        assertEquals(6, files.size(), files::toString);
+        run(new DamageCampaign("all tables", 0, 1 << files.size(), chosen -> flipChosen(image, files, chosen)), 1, 1);
+    }
+
+    private static DamagedStore flipChosen(StoreImage image, List<String> files, long chosen) {
+        DamagedStore store = new DamagedStore(image);
+        for (int i = 0; i < files.size(); i++) {
+            if ((chosen >> i & 1) != 0) {
+                String file = files.get(i);
+                int afterHeader = TableFile.isName(file) ? SavedTable.BLOCK_LENGTH : FileHeader.LENGTH;
+                store.flip(file, (afterHeader + 20) * 8L);
+            }
+        }
+        return store;
     }
 
     @Test

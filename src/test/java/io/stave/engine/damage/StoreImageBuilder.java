@@ -10,9 +10,16 @@ import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.faults.Ceilings;
+import io.stave.engine.format.image.TableFile;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.manifest.StoreSecret;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.io.StoreId;
+import io.stave.engine.model.ImageChecks;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
 import io.stave.engine.support.GateDirectory;
@@ -173,6 +180,27 @@ final class StoreImageBuilder {
         return this;
     }
 
+    /** Makes keys belong to the same tables in every run. Call it before the first open. */
+    StoreImageBuilder withFixedSecret(long seed) {
+        try {
+            ManifestFile.install(disk, Manifest.first(new StoreId(seed, 1), new StoreSecret(seed, 2)));
+        } catch (IOException e) {
+            throw new AssertionError(e);
+        }
+        return this;
+    }
+
+    /** Saves the tables of the keydir image that these keys belong to. */
+    StoreImageBuilder saveTablesOf(int... keys) {
+        ImageChecks.saveTablesOf(store(), keys);
+        return this;
+    }
+
+    StoreImageBuilder saveAllTables() {
+        StoreInternals.saveImage(store());
+        return this;
+    }
+
     StoreImageBuilder merge() {
         store().merge();
         return this;
@@ -219,7 +247,7 @@ final class StoreImageBuilder {
         try {
             for (String name : disk.list()) {
                 // Other files depend on thread timing, and a seed must be reproducible.
-                if (name.equals("MANIFEST") || name.matches("[0-9a-f]{16}\\.(seg|hint|blob|upload)")) {
+                if (name.equals("MANIFEST") || TableFile.isName(name) || name.matches("[0-9a-f]{16}\\.(seg|hint|blob|upload)")) {
                     files.put(name, disk.content(name));
                 }
             }

@@ -16,6 +16,7 @@ import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.model.ImageChecks;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.StoreModel;
@@ -87,6 +88,7 @@ final class RecoveryChecker {
             recoverAgain(crashed, store, contents);
             recoverByScan(store, contents);
         }
+        ImageChecks.assertImageMatchesHints(copy(left), ScriptedStore.OPTIONS.clock(clock));
         rebuildManifest(contents);
         assertEquals(List.of(), directory.leaks());
         SimulatedDirectory closed = copy(directory);
@@ -180,21 +182,7 @@ final class RecoveryChecker {
                 left.list().stream().filter(name -> name.endsWith(".hint")).toList();
         if (!hints.isEmpty()) {
             recoverWithout(hints, recovered, contents);
-            recoverInBackground(recovered, contents);
         }
-    }
-
-    /** A store that serves from its hints must show the same contents at every stage of the load. */
-    private void recoverInBackground(Stave recovered, Map<Integer, ModelValue> contents) {
-        SimulatedDirectory directory = copy(left);
-        directory.capacity(AMPLE_CAPACITY);
-        try (Stave store = Engine.open(directory, ScriptedStore.OPTIONS.clock(clock), EngineSettings.INLINE)) {
-            do {
-                assertEquals(contents, StoreModel.contents(store), "while the keydir is loading");
-            } while (StoreInternals.loadNextTables(store));
-            assertEquals(segmentStats(recovered), segmentStats(store), "after a load in the background");
-        }
-        assertEquals(List.of(), directory.leaks());
     }
 
     private void recoverWithout(List<String> names, Stave recovered, Map<Integer, ModelValue> contents)

@@ -105,18 +105,18 @@ final class RecoveryScripts {
         continueWriting(script);
     }
 
-    /** While the keydir is loading, writes replace and delete keys, including a blob, that are in pending hints. */
+    /** While the keydir is loading, writes replace and delete keys, including a blob, that are in saved tables. */
     static void writesWhileLoading(ScriptedStore script) throws IOException {
         script.open();
         script.put(0, 1700);
         script.put(4, 5000);
         script.put(1, 3000);
         script.put(2, 3000);
+        script.saveTablesOf(0, 1, 2, 4);
         script.delete(0);
-        script.close();
+        script.crash(CrashState.everything());
         script.openDeferred();
         script.compareAndSet(1, 60, true);
-        script.loadHint();
         script.useDurability(Durability.OS);
         script.delete(2);
         script.put(4, 60);
@@ -127,6 +127,7 @@ final class RecoveryScripts {
     /** The store is closed, and then killed, before its keydir is loaded. A damaged hint is repaired at the end. */
     static void stoppedWhileLoading(ScriptedStore script) throws IOException {
         unsynced(script);
+        script.saveTablesOf(0, 1);
         script.close();
         script.openDeferred();
         script.delete(0);

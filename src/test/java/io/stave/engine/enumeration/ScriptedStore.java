@@ -26,6 +26,7 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.ChosenKeydir;
 import io.stave.engine.model.History.Change;
+import io.stave.engine.model.ImageChecks;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.SimulatedProcess;
@@ -123,7 +124,7 @@ final class ScriptedStore {
     }
 
     void open() {
-        open(true, EngineSettings.DEFAULT.imageKeys());
+        open(true);
     }
 
     /**
@@ -132,25 +133,26 @@ final class ScriptedStore {
      * unpredictable time.
      */
     void openWithSealerHeld() {
-        open(false, EngineSettings.DEFAULT.imageKeys());
+        open(false);
     }
 
-    /** Opens the store like a large one: it serves from its hints until {@link #loadHint} has loaded them. */
+    /** Saves the tables of the keydir image that these keys belong to. */
+    void saveTablesOf(int... keys) {
+        runStep("save the tables of " + Arrays.toString(keys), () -> ImageChecks.saveTablesOf(store(), keys));
+    }
+
+    /** Opens a store that serves from its keydir image until {@link #finishLoad}. Chronicle Map has no image. */
     void openDeferred() {
-        open(true, 0);
+        open();
+        assertEquals(ChosenKeydir.isCompact(), StoreInternals.keydirLoad(store()).isDeferred());
     }
 
-    /** Loads the newest hint that is still pending. */
-    void loadHint() {
-        runStep("load a hint", () -> assertTrue(StoreInternals.loadNextTables(store())));
-    }
-
-    /** Loads the remaining hints, and completes the recovery. */
+    /** Copies the image into memory, and completes the recovery. */
     void finishLoad() {
         runStep("finish the load", () -> StoreInternals.keydirLoad(store()).await());
     }
 
-    private void open(boolean inline, long eagerKeys) {
+    private void open(boolean inline) {
         process = newProcess();
         process.holdHints(!inline);
         begin("open", List.of());

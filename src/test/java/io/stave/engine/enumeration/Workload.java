@@ -54,7 +54,9 @@ enum Workload {
     BLOB_UPLOADED(BlobScripts::uploaded),
     BLOB_MERGED(BlobScripts::merged),
     COMPRESSED(MergeScripts::compressed),
-    COMPRESSED_WITH_DICTIONARY(MergeScripts::withDictionary);
+    COMPRESSED_WITH_DICTIONARY(MergeScripts::withDictionary),
+    IMAGE_UNSYNCED(ImageScripts::unsynced),
+    IMAGE_MERGED(ImageScripts::merged);
 
     private final Script script;
 

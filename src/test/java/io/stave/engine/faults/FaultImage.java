@@ -9,6 +9,7 @@ import io.stave.engine.Engine;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.History;
+import io.stave.engine.model.ImageChecks;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
 import io.stave.engine.support.TestClock;
@@ -45,6 +46,8 @@ record FaultImage(SimulatedDirectory files, Map<Integer, ModelValue> contents, l
         CLOSED,
         /** The same without hints. */
         WITHOUT_HINTS,
+        /** The same with tables of the keydir image, which predate the tombstone. */
+        WITH_TABLES,
         /** Not closed, and the last put is torn. */
         TORN,
         /** A merge was about to commit. */
@@ -72,6 +75,9 @@ record FaultImage(SimulatedDirectory files, Map<Integer, ModelValue> contents, l
         for (int i = 0; i < puts; i++) {
             boolean expires = kind == Kind.EXPIRING && i >= puts / 2 && i % 2 == 0;
             put(store, i % 8, Keys.value(-i, 500), expires ? clock.millis() + 100 : 0, contents);
+        }
+        if (kind == Kind.WITH_TABLES) {
+            ImageChecks.saveTablesOf(store, 0, 1, 2);
         }
         store.delete(Keys.key(0));
         contents.remove(0);

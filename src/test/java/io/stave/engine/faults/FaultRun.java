@@ -1,12 +1,14 @@
 package io.stave.engine.faults;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
 import io.stave.BlobUpload;
 import io.stave.Durability;
+import io.stave.RecoveryReport;
 import io.stave.SegmentStats;
 import io.stave.Stave;
 import io.stave.StaveException;
@@ -15,15 +17,18 @@ import io.stave.StoreFullException;
 import io.stave.StoreIOException;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.History;
 import io.stave.engine.model.History.Change;
+import io.stave.engine.model.ImageChecks;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.StoreModel;
 import io.stave.engine.support.TestClock;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -91,6 +96,7 @@ final class FaultRun {
         }
         if (store != null) {
             assertContents();
+            attempt(StoreInternals.keydirLoad(store)::await);
             if (!scenario.failsInOpen()) {
                 failLater();
             }
@@ -300,6 +306,16 @@ final class FaultRun {
         assertContents();
     }
 
+    /** Saves the tables of the keydir image that these keys belong to. */
+    void saveTablesOf(int... keys) {
+        try {
+            attempt(() -> ImageChecks.saveTablesOf(open(), keys));
+        } catch (UncheckedIOException e) {
+            assertTrue(directory.failures() > 0, () -> "failed without an injected fault: " + e);
+        }
+        assertContents();
+    }
+
     void snapshot() {
         readers.snapshot(open(), history.now());
     }
@@ -398,6 +414,11 @@ final class FaultRun {
         History known = history.copy();
         try (Stave recovered = Engine.open(after, FaultImage.OPTIONS.clock(clock), true)) {
             known.recovered(StoreModel.contents(recovered));
+            RecoveryReport report = recovered.recoveryReport();
+            assertNull(report.keydirRejected(), "no fault may publish an invalid table");
+            if (scenario.image() == FaultImage.Kind.WITH_TABLES && !scenario.failsInOpen() && fault != Fault.ENOSPC) {
+                assertTrue(report.keydirRestored(), report::describe);
+            }
             after.capacity(AMPLE_CAPACITY);
             byte[] value = Keys.value(12345, 50);
             known.applied(7, value, recovered.put(Keys.key(7), value));

@@ -12,6 +12,18 @@ enum FaultScenario {
     OPEN_AFTER_CRASH(Kind.TORN),
     OPEN_AFTER_CRASH_IN_MERGE(Kind.IN_MERGE),
     OPEN_WITHOUT_HINTS(Kind.WITHOUT_HINTS),
+    OPEN_WITH_TABLES(Kind.WITH_TABLES),
+    SAVE_TABLES(Kind.WITH_TABLES, run -> {
+        run.saveTablesOf(0);
+        run.useDurability(Durability.OS);
+        run.put(1, 100);
+        run.delete(3);
+        run.saveTablesOf(1, 3);
+    }),
+    READ_ONLY_WITH_TABLES(Kind.WITH_TABLES, run -> {
+        run.openReader();
+        run.closeReader();
+    }),
     PUT(Kind.CLOSED, run -> {
         run.put(1, 100);
         run.put(1, 200);
@@ -193,7 +205,7 @@ enum FaultScenario {
 
     /** Whether the scenario modifies nothing, so that only reads can fail. */
     boolean onlyReads() {
-        return this == READ_ONLY_WITHOUT_HINTS;
+        return this == READ_ONLY_WITHOUT_HINTS || this == READ_ONLY_WITH_TABLES;
     }
 
     boolean writesBlobs() {

@@ -38,8 +38,8 @@ interface ModelDisk {
     /** Called after a close; may simulate a power failure, depending on the seed. */
     void closed(long seed) throws IOException;
 
-    /** Compares recovery from hints with recovery by scanning, without modifying the disk. The store must be closed. */
-    void compareRecoveries() throws IOException;
+    /** Compares recovery from the keydir image, from hints and by scanning, on copies of the closed store. */
+    void compareRecoveries(long now) throws IOException;
 
     void close() throws IOException;
 }

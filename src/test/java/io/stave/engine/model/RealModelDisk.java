@@ -2,6 +2,7 @@ package io.stave.engine.model;
 
 import io.stave.Options;
 import io.stave.Stave;
+import io.stave.engine.format.image.TableFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -65,7 +66,7 @@ public final class RealModelDisk implements ModelDisk {
         Files.copy(path.resolve("MANIFEST"), copy.resolve("MANIFEST"));
         for (Path file : files(path)) {
             String name = String.valueOf(file.getFileName());
-            if (name.endsWith(".seg") || name.endsWith(".hint")) {
+            if (name.endsWith(".seg") || name.endsWith(".hint") || TableFile.isName(name)) {
                 copyIfThere(file, copy.resolve(name));
             }
         }
@@ -95,7 +96,7 @@ public final class RealModelDisk implements ModelDisk {
     }
 
     @Override
-    public void compareRecoveries() {
+    public void compareRecoveries(long now) {
         // Only done in the simulation, where it is cheap.
     }
 

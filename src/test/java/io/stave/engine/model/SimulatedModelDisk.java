@@ -10,9 +10,11 @@ import io.stave.StaveException;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.common.EngineSettings;
+import io.stave.engine.format.image.KeydirImage;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.support.TestClock;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -112,25 +114,22 @@ public final class SimulatedModelDisk implements ModelDisk {
     }
 
     @Override
-    public void compareRecoveries() throws IOException {
+    public void compareRecoveries(long now) throws IOException {
+        ImageChecks.assertImageMatchesHints(directory, options.clock(new TestClock(now)));
         List<String> hints =
                 directory.list().stream().filter(name -> name.endsWith(".hint")).toList();
-        try (Stave deferred = Engine.open(without(List.of()), options, EngineSettings.INLINE);
-                Stave hinted = Engine.open(without(List.of()), options, true);
-                Stave scanned = Engine.open(without(hints), options, true)) {
+        try (Stave hinted = Engine.open(withoutImageAnd(List.of()), options, true);
+                Stave scanned = Engine.open(withoutImageAnd(hints), options, true)) {
             Map<Integer, ModelValue> expected = StoreModel.contents(scanned);
             assertEquals(expected, StoreModel.contents(hinted));
             assertEquals(liveBytes(scanned), liveBytes(hinted));
-            do {
-                assertEquals(expected, StoreModel.contents(deferred));
-            } while (StoreInternals.loadNextTables(deferred));
-            assertEquals(liveBytes(scanned), liveBytes(deferred));
             assertEquals(0, scanned.recoveryReport().segmentsFromHints());
         }
     }
 
-    private SimulatedDirectory without(List<String> names) throws IOException {
+    private SimulatedDirectory withoutImageAnd(List<String> names) throws IOException {
         SimulatedDirectory copy = directory.afterCrash(CrashState.everything());
+        boolean unused = KeydirImage.delete(copy);
         for (String name : names) {
             copy.delete(name);
         }

@@ -24,7 +24,7 @@ import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.ActionChainArbitrary;
 import net.jqwik.api.state.Transformer;
 
-/** Model-based tests with random writes, merges, reopens and crashes, on a simulated and a real disk. */
+/** Model-based tests with random writes, merges, saves of the keydir image, reopens and crashes, on a simulated and a real disk. */
 @Tag("proof")
 class StoreModelProperties {
 
@@ -80,6 +80,16 @@ class StoreModelProperties {
         chain.withInvariant("holds what it must", StoreModel::verify).run().end();
     }
 
+    @Property(shrinking = ShrinkingMode.BOUNDED)
+    void storeWithBlobsMatchesTheModel(@ForAll("withBlobs") ActionChain<StoreModel> chain) throws IOException {
+        chain.withInvariant("holds what it must", StoreModel::verify).run().end();
+    }
+
+    @Provide
+    Arbitrary<ActionChain<StoreModel>> withBlobs() {
+        return chains(() -> onSimulated(OPTIONS.blobThreshold(400), false));
+    }
+
     @Provide
     Arbitrary<ActionChain<StoreModel>> compressed() {
         return chains(() -> onSimulated(OPTIONS.compression(Compression.ZSTD), false));
@@ -124,12 +134,14 @@ class StoreModelProperties {
                 .withAction(14, action(writes()))
                 .withAction(2, action(Arbitraries.just(new ModelAction("sync", StoreModel::sync))))
                 .withAction(2, action(merges()))
+                .withAction(3, action(saves()))
+                .withAction(1, action(writes().map(StoreModelProperties::duringLoad)))
                 .withAction(3, action(times()))
                 .withAction(1, action(seeds.map(s -> new ModelAction("reopen " + s, m -> m.reopen(s)))))
                 .withAction(1, action(seeds.map(s -> new ModelAction("crash " + s, m -> m.crash(s)))))
                 .withAction(
                         3,
-                        action(Combinators.combine(Arbitraries.oneOf(writes(), merges(), merges()), few, seeds)
+                        action(Combinators.combine(Arbitraries.oneOf(writes(), merges(), merges(), saves()), few, seeds)
                                 .as((move, after, s) -> new ModelAction(
                                         "crash " + s + " after " + after + " operations of: " + move.name,
                                         m -> m.crashIn(() -> move.body.on(m), after, s)))))
@@ -161,6 +173,18 @@ class StoreModelProperties {
                 Tuple.of(1, Arbitraries.just(new ModelAction("clock goes on by a day", m -> m.advance(86_400_000)))),
                 Tuple.of(2, millis.map(n -> new ModelAction("clock is set back by " + n, m -> m.setBack(n)))),
                 Tuple.of(2, Arbitraries.just(new ModelAction("sweep", StoreModel::sweep))));
+    }
+
+    private static Arbitrary<ModelAction> saves() {
+        return Arbitraries.integers().map(skipped -> new ModelAction("save " + ~skipped, m -> m.saveTables(~skipped)));
+    }
+
+    /** One action, because the check between two actions completes the keydir load. */
+    private static ModelAction duringLoad(ModelAction write) {
+        return new ModelAction("kill, then during the load: " + write.name, model -> {
+            model.kill();
+            write.body.on(model);
+        });
     }
 
     private static Arbitrary<ModelAction> merges() {

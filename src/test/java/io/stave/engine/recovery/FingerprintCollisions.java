@@ -105,7 +105,6 @@ public final class FingerprintCollisions {
         assertEquals(0, sealed.segmentsScanned());
         again();
         try (Stave store = Engine.open(directory, OPTIONS, EngineSettings.INLINE)) {
-            verify(store); // served from the hints
             store.merge();
             verify(store);
         }
@@ -118,12 +117,6 @@ public final class FingerprintCollisions {
         assertTrue(old.segmentsScanned() > 0, old::describe);
         assertTrue(old.hintsRejected().isEmpty(), old::describe);
         assertEquals(0, reopen().segmentsScanned());
-
-        makeHintsByFingerprints();
-        again();
-        try (Stave store = Engine.open(directory, OPTIONS, EngineSettings.INLINE)) {
-            verify(store);
-        }
     }
 
     /** Builds hints like older releases, which identified keys by fingerprint only. */

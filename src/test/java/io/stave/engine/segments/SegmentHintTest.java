@@ -16,6 +16,7 @@ import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ManifestFile;
@@ -83,6 +84,7 @@ class SegmentHintTest {
 
     @Test
     void scanOfAReadOnlyStoreContinuesAcrossAFullRefresh() throws IOException {
+        saveImage();
         try (Stave writer = open();
                 ReadOnlyStave reader =
                         ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, EngineSettings.INLINE)) {
@@ -99,11 +101,13 @@ class SegmentHintTest {
 
     @Test
     void filterOfAnotherSecretHidesNoKeyAndIsRebuilt() throws IOException {
+        saveImage(); // so that the open reads no hint
         byte[] intact = disk.content(HintFile.name(1));
         useForeignHint();
         try (Stave store = Engine.open(disk, OPTIONS, EngineSettings.INLINE)) {
             assertTrue(store.contains(key(0)));
             assertEquals(KEYS, store.stats().keys());
+            assertEquals(0, store.recoveryReport().segmentsFromHints());
             assertArrayEquals(intact, disk.content(HintFile.name(1)));
         }
     }
@@ -122,6 +126,12 @@ class SegmentHintTest {
         }
         try (Stave store = open()) {
             assertFalse(store.contains(key(0)));
+        }
+    }
+
+    private void saveImage() throws IOException {
+        try (Stave store = open()) {
+            StoreInternals.saveImage(store);
         }
     }
 
