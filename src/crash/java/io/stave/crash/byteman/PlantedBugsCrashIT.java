@@ -27,7 +27,7 @@ class PlantedBugsCrashIT {
             writes continue after a failed fsync  | fsync fails: MANIFEST [MERGE]         | a failed store accepted write
             reads stop after a failed fsync       | fsync fails: segment [PUT]            | no more reads
             readers see half a batch              | slow batch: during keydir update      | a reader saw a batch
-            lookups ignore unloaded hints         | slow load: between table and hints    | 'VIOLATION|although the key held'
+            lookups ignore saved tables           | slow load: before the saved table     | 'VIOLATION|although the key held'
             """)
     void plantedBugIsDetected(String bug, String test, String symptom) throws Exception {
         Experiment sound = new Plan(Rules.library(), "true")

@@ -4,6 +4,7 @@ import io.stave.RecoveryReport;
 import io.stave.crash.check.History;
 import io.stave.crash.check.Verifier;
 import io.stave.crash.store.Arming;
+import io.stave.crash.store.ImageSaves;
 import io.stave.crash.store.PartialMerges;
 import io.stave.crash.store.Run;
 import io.stave.crash.store.Settings;
@@ -73,6 +74,15 @@ final class SuiteRunner extends Runner {
         return experiment.operation().equals(Experiment.WORKLOAD);
     }
 
+    /** The rules of one script run on a store with a keydir image. */
+    private boolean usesImage() {
+        return fault.targets().stream().allMatch(rule -> rule.script().endsWith("image.btm"));
+    }
+
+    private List<String> storeOptions() {
+        return usesImage() ? List.of(ImageSaves.OPTION) : List.of();
+    }
+
     @Override
     protected Jvm start(String agent) throws Exception {
         Phase phase = fault.phase();
@@ -93,6 +103,7 @@ final class SuiteRunner extends Runner {
                     case CLOSE -> Arming.ON_CLOSE;
                 };
         List<String> options = new ArrayList<>(List.of(agent, arming));
+        options.addAll(storeOptions());
         if (fault.is(Kind.KILL) && phase == Phase.WORKLOAD) {
             options.add(PartialMerges.OPTION);
         }
@@ -186,6 +197,9 @@ final class SuiteRunner extends Runner {
         if (!concurrent() && !experiment.exception().equals(STORE_FAILED) && !recovery.clean()) {
             problems.add("the store survived the fault but did not close cleanly: " + recovery.describe());
         }
+        if (usesImage() && (!recovery.keydirRestored() || recovery.keydirRejected() != null)) {
+            problems.add("recovery did not use the whole keydir image: " + recovery.describe());
+        }
         boolean mayBeEmpty = fault.targets().get(0).phase() == Phase.CREATE;
         if (history.acknowledged() == 0 && !mayBeEmpty) {
             problems.add("no write was acknowledged, so the run proves nothing");
@@ -198,9 +212,13 @@ final class SuiteRunner extends Runner {
      */
     private void leaveCrashedStore() throws Exception {
         try (Jvm child =
-                Jvm.start(Workload.class, List.of(), settings.withoutMerge().toArguments())) {
+                Jvm.start(Workload.class, storeOptions(), settings.withoutMerge().toArguments())) {
             child.await(Run.WARMED_UP);
-            awaitSealedSegment(child);
+            // Segments are sealed in order, so a second hint file proves that the first segment is sealed.
+            awaitFiles(child, 2, ".hint", 0);
+            if (usesImage()) {
+                awaitFiles(child, 100, ".table", 1024); // no longer those of the empty store
+            }
             child.kill();
         }
         // The next child may write before a rule kills it, so the history must cover both. Checking a copy settles the
@@ -212,17 +230,16 @@ final class SuiteRunner extends Runner {
         settings = settings.epoch(2, scratch.directory("journals-2"));
     }
 
-    /** Segments are sealed in order, so a second hint file proves that the first segment is sealed. */
-    private void awaitSealedSegment(Jvm child) throws IOException, InterruptedException {
+    private void awaitFiles(Jvm child, int count, String suffix, long minLength) throws IOException, InterruptedException {
         long deadline = System.nanoTime() + HANG_TIMEOUT.toNanos();
         while (true) {
             try (Stream<Path> files = Files.list(settings.store())) {
-                if (files.filter(file -> file.toString().endsWith(".hint")).count() >= 2) {
+                if (files.filter(file -> file.toString().endsWith(suffix) && file.toFile().length() >= minLength).count() >= count) {
                     return;
                 }
             }
             if (child.hasEnded() || System.nanoTime() - deadline > 0) {
-                throw new AssertionError("the workload sealed no segment:\n" + child.output());
+                throw new AssertionError("the workload wrote too few " + suffix + " files:\n" + child.output());
             }
             Thread.sleep(5);
         }

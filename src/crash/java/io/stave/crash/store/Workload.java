@@ -35,7 +35,7 @@ public final class Workload {
         Run.print(Run.OPENING, "epoch " + settings.epoch() + ", seed " + settings.seed());
         Stave store;
         try {
-            store = Stave.open(settings.store(), settings.options());
+            store = ImageSaves.ENABLED ? ImageSaves.open(settings) : Stave.open(settings.store(), settings.options());
         } catch (StaveException e) {
             Run.print(e instanceof CorruptionException ? Run.VIOLATION : Run.ERROR, "open " + e);
             System.exit(NOT_OPENED);
@@ -83,6 +83,9 @@ public final class Workload {
         }
         for (int i = 0; i < run.settings.clients(); i++) {
             threads.add(new Thread(new Client(run, i), "client-" + i));
+        }
+        if (ImageSaves.ENABLED) {
+            threads.add(new Thread(() -> ImageSaves.saveUntilEnd(run), "image"));
         }
         return threads;
     }
