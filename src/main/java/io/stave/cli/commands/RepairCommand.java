@@ -36,7 +36,8 @@ import picocli.CommandLine.Option;
                     + " the hint names them. A key whose newest record is lost no longer exists afterwards. If no"
                     + " hint names the lost records, an older or deleted value may reappear.",
             "",
-            "A missing, damaged or stale MANIFEST is rebuilt from the segments, and so are hints.",
+            "A missing, damaged or stale MANIFEST is rebuilt from the segments, and so are hints."
+ + " Unusable tables of the keydir image are deleted.",
             "",
             "A torn write left at the end of the log by a crash is not damage: opening the store truncates it. Takes the lock"
                     + " of the store, and exits with 4 if another process has it open for writing. --dry-run takes no lock, and exits with 3 if there is something to repair.",
@@ -62,6 +63,7 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
      * @param keys the number of keys after the repair; null if none was performed
      * @param manifest null unless the MANIFEST is rebuilt
      * @param hints the damaged hints of intact segments
+     * @param tables the unusable tables of the keydir image
      */
     public record Findings(
             String store,
@@ -69,7 +71,8 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
             List<Segment> segments,
             @Nullable Long keys,
             @Nullable RebuiltManifest manifest,
-            List<String> hints)
+            List<String> hints,
+            List<String> tables)
             implements HasExitCode {
 
         @Override
@@ -78,7 +81,7 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
         }
 
         boolean isEmpty() {
-            return !usesQuarantine() && hints.isEmpty();
+            return !usesQuarantine() && hints.isEmpty() && tables.isEmpty();
         }
 
         boolean usesQuarantine() {
@@ -151,8 +154,7 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
                 keys,
                 RebuiltManifest.of(plan, bytes.form()),
                 plan.hints().stream()
-                        .map(segment -> HintFile.name(segment.id()))
-                        .toList());
+                        .map(segment -> HintFile.name(segment.id())).toList(), plan.tables());
     }
 
     private Findings.Segment segment(Damage damage) {
@@ -185,6 +187,10 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
         if (!found.hints().isEmpty()) {
             printer.heading("damaged hints");
             found.hints().forEach(hint -> printer.line("rebuild", hint));
+        }
+        if (!found.tables().isEmpty()) {
+            printer.heading("unusable tables of the keydir image");
+            found.tables().forEach(table -> printer.line("delete", table));
         }
         for (Findings.Segment segment : found.segments()) {
             printer.heading(segment.file());

@@ -2,6 +2,8 @@ package io.stave.cli.inspect;
 
 import io.stave.CorruptionException;
 import io.stave.RecoveryReport;
+import io.stave.cli.common.ByteEncoding;
+import io.stave.cli.common.KeySpaces;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
@@ -39,7 +41,7 @@ public record Anomaly(
     public enum Severity {
         /** Normal after a crash or an upgrade; costs time at most. */
         HARMLESS,
-        /** A hint is corrupt. No data is lost, since it can be rebuilt. */
+        /** A hint or the keydir image is corrupt. No data is lost, since it can be rebuilt. */
         ADVICE_LOST,
         /** One of two copies of a dictionary is corrupt. No data is lost, since a repair restores it. */
         COPY_LOST,
@@ -153,7 +155,7 @@ public record Anomaly(
     static Anomaly different(SegmentFiles files, HintDiff.Result diff) {
         HintDiff.Difference first = diff.differences().get(0);
         String expected =
-                "at offset " + first.offset() + " of the segment, key " + first.key() + ": " + first.segment();
+                "at offset " + first.offset() + " of the segment, key " + KeySpaces.readable(first.key(), ByteEncoding.AUTO) + ": " + first.segment();
         String others = diff.differing() == 1 ? "" : ", and " + (diff.differing() - 1) + " other differences";
         String recovery = "none: the hint's checksums are valid, so it is trusted";
         String advice = "run '" + rebuildCommand(files, diff.segment().id()) + "', and report this as a bug";
@@ -165,6 +167,15 @@ public record Anomaly(
         String advice =
                 "run 'stave hint verify STORE' to locate the damage, and 'stave hint rebuild STORE' to repair it";
         return hint(hint.fileName(), 0, "a valid hint", hint.reason(), RECOVERY_SCANS_SEGMENT, advice);
+    }
+
+    /** Unusable tables of the keydir image, given the reason for each by file name. */
+    static Anomaly tables(Map<String, String> reasons) {
+        Map.Entry<String, String> first = reasons.entrySet().iterator().next();
+        String others = reasons.size() == 1 ? "" : "; " + reasons.size() + " tables are unusable, which --json lists";
+        return hint(first.getKey(), 0, "a usable table of the keydir image", first.getValue() + others,
+                "no data is lost: an open loads these keys from the hints, which takes longer",
+                "run 'stave repair STORE' while no writer has the store open, or restart the writer and let it run");
     }
 
     /** Damage in a segment. */
@@ -243,8 +254,8 @@ public record Anomaly(
     }
 
     /** A damaged or missing blob for the given key. */
-    static Anomaly blob(CorruptionException damage, String key) {
-        String recovery = "none: opening the store does not read blobs; reading the key " + key + " fails";
+    static Anomaly blob(CorruptionException damage, byte[] key) {
+        String recovery = "none: opening the store does not read blobs; reading the key " + KeySpaces.readable(key, ByteEncoding.AUTO) + " fails";
         String advice =
                 "restore the file from a backup while the store is closed, or put the value again; also check the disk";
         return lost(damage, recovery, advice);
@@ -256,7 +267,7 @@ public record Anomaly(
         String expected = "the newest record of each of " + keydir.expected() + " keys";
         String actual = keydir.keys() + " keys, and " + keydir.wrong() + " records indexed incorrectly";
         String recovery = "none: all checksums are valid, so the files are trusted";
-        String advice = "delete all *.hint while the store is closed: the next open reads the segments."
+        String advice = "delete all *.hint and *.table while the store is closed: the next open reads the segments."
                 + " Report this: it is a bug";
         return new Anomaly(Severity.DATA_LOST, file, 0, expected, actual, recovery, advice);
     }

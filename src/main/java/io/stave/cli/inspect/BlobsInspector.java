@@ -173,7 +173,7 @@ final class BlobsInspector {
                     progress.at(done.addAndGet(window.position()), fileBytes());
                 }
             } catch (CorruptionException e) {
-                anomalies.add(Anomaly.blob(e, ByteEncoding.AUTO.show(key)));
+                anomalies.add(Anomaly.blob(e, key));
             } catch (StoreIOException e) {
                 String file = String.valueOf(record.blobFile());
                 if (exists(file)) {
@@ -187,7 +187,7 @@ final class BlobsInspector {
         }
         missing.forEach((file, record) -> anomalies.add(Anomaly.blob(
                 new CorruptionException(file, 0, "a blob of " + record.length + " bytes", "no file"),
-                ByteEncoding.AUTO.show(record.key))));
+                record.key)));
         return all((long) anomalies.size() - before);
     }
 

@@ -113,13 +113,9 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
                         + style.dim(style.hollow()) + " " + Units.bytes(space.dead()) + " garbage"
                         + (space.expired() == 0 ? "" : ", of which " + Units.bytes(space.expired()) + " expired") + ", "
                         + Units.bytes(space.tombstones()) + " tombstones");
-        boolean anyBlobs = found.files().blobs() > 0;
         printer.line(
                 "disk",
-                Units.bytes(found.files().total()) + ": segments "
-                        + Units.bytes(found.files().segments())
-                        + ", hints " + Units.bytes(found.files().hints())
-                        + (anyBlobs ? ", blobs " + Units.bytes(found.files().blobs()) : "") + ", other files "
+                Units.bytes(found.files().total()) + ": " + found.files().describe() + ", other files "
                         + Units.bytes(found.files().others()));
         StoreFindings.Compression compression = found.compression();
         if (compression != null) {
@@ -137,6 +133,10 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
                                 Locale.ROOT,
                                 " of memory, %.0f%% full",
                                 100 * found.keydir().load()));
+        ImageFindings image = found.image();
+        if (image != null) {
+            printer.line("image", image.describe());
+        }
         printer.line(
                 "store",
                 found.storeId() + ", manifest generation " + found.generation() + ", last write version "
@@ -244,7 +244,7 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
     private static void recovery(StoreFindings.Recovery recovery, ReportPrinter printer) {
         RecoveryReport report = recovery.report();
         printer.heading("time to open");
-        printer.line(Units.duration(report.duration()) + " (read-only): "
+        printer.line(Units.duration(report.duration()) + " (read-only): " + (report.keydirRestored() ? "keydir image, " : "")
                 + report.segmentsFromHints() + " segments from hints, " + report.segmentsScanned()
                 + " scanned, " + Units.bytes(report.bytesScanned()) + " read");
         for (StoreFindings.Phase phase : recovery.phases()) {

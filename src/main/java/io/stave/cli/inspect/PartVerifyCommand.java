@@ -80,7 +80,7 @@ abstract class PartVerifyCommand extends ReportingCommand<VerifyResult> {
         VerifyResult.SegmentResult checked = new VerifyResult.SegmentResult(
                 segment.id(), file.segment(), segment.state(), length, records, verified, hint, null);
         String path = file.directory().path().resolve(file.segment()).toString();
-        return new VerifyResult(path, 0, List.of(checked), null, null, found.anomalies());
+        return new VerifyResult(path, 0, List.of(checked), null, null, null, found.anomalies());
     }
 
     @Override

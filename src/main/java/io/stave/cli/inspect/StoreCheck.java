@@ -51,6 +51,7 @@ final class StoreCheck {
                 List.copyOf(checked),
                 null,
                 null,
+                null,
                 List.copyOf(anomalies));
     }
 

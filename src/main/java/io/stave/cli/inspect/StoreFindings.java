@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param space live and dead bytes in segments, as a merge would count them
  * @param compression the effect of compression; null if no segment is compressed
  * @param keydir keydir statistics
+ * @param image the state of the keydir image; null if there is none
  * @param segments the segments
  * @param entries the results of reading every record; null if that was not requested
  * @param blobs blob statistics; null if there are no blobs
@@ -44,6 +45,7 @@ public record StoreFindings(
         Space space,
         @OmitIfNull @Nullable Compression compression,
         Stats.Keydir keydir,
+        @OmitIfNull @Nullable ImageFindings image,
         List<Segment> segments,
         @Nullable Entries entries,
         @OmitIfNull @Nullable BlobFindings blobs,
@@ -71,7 +73,15 @@ public record StoreFindings(
     public record Writer(long pid, String host, String since) {}
 
     /** Disk usage by file type, in bytes. */
-    public record DiskUsage(long segments, long hints, long blobs, long others, long total) {}
+    public record DiskUsage(long segments, long hints, long image, long blobs, long others, long total) {
+
+        /** Lists the sizes of the store's data and index files. */
+        public String describe() {
+            return "segments " + Units.bytes(segments) + ", hints " + Units.bytes(hints)
+                    + (image == 0 ? "" : ", keydir image " + Units.bytes(image))
+                    + (blobs == 0 ? "" : ", blobs " + Units.bytes(blobs));
+        }
+    }
 
     /** A breakdown of the bytes in all segments. */
     public record Space(long bytes, long live, long dead, long expired, long tombstones, double amplification) {}

@@ -14,8 +14,11 @@ import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.hint.HintReader;
+import io.stave.engine.format.image.TableFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.keydir.KeyHash;
+import io.stave.engine.segments.SegmentHint;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -107,7 +110,12 @@ public final class StoreInspector {
             long expired = entries == null ? 0 : entries.expiredBytes.getOrDefault(segment.id(), 0L);
             segments.add(segment(segment, expired, view));
         }
-        rejected(recovery.report());
+        if (recovery.report().keydirRestored()) {
+            verifyHints(view);
+        } else {
+            rejected(recovery.report());
+        }
+        ImageFindings image = ImageFindings.find(view.directory(), anomalies);
         return new StoreFindings(
                 store.toString(),
                 now,
@@ -120,6 +128,7 @@ public final class StoreInspector {
                 space(segments),
                 compression(view.manifest().segments()),
                 stats.keydir(),
+                image,
                 segments,
                 entries == null ? null : entries.found(),
                 entries == null ? blobs.files() : blobs.all(null),
@@ -272,6 +281,23 @@ public final class StoreInspector {
         }
     }
 
+    /** An open from the keydir image skips most hints, so it cannot report their damage. */
+    private void verifyHints(StoreView view) throws IOException {
+        KeyHash hash = new KeyHash(view.manifest().secret().first(), view.manifest().secret().second());
+        for (ListedSegment segment : view.manifest().segments()) {
+            String name = HintFile.name(segment.id());
+            try {
+                if (segment.isSealed() && view.directory().exists(name)) {
+                    SegmentHint.verify(view.directory(), segment, hash);
+                }
+            } catch (BadHintException e) {
+                if (view.isStillListed(segment.id())) {
+                    anomalies.add(Anomaly.rejected(new RecoveryReport.RejectedHint(name, String.valueOf(e.getMessage()))));
+                }
+            }
+        }
+    }
+
     private void rejected(RecoveryReport report) {
         for (RecoveryReport.RejectedHint hint : report.hintsRejected()) {
             anomalies.add(Anomaly.rejected(hint));
@@ -322,6 +348,7 @@ public final class StoreInspector {
     private StoreFindings.DiskUsage files() throws IOException {
         long segments = 0;
         long hints = 0;
+        long image = 0;
         long blobs = 0;
         long others = 0;
         try (var names = Files.newDirectoryStream(store)) {
@@ -332,6 +359,8 @@ public final class StoreInspector {
                     segments += bytes;
                 } else if (name.endsWith(HintFile.SUFFIX)) {
                     hints += bytes;
+                } else if (TableFile.isName(name)) {
+                    image += bytes;
                 } else if (BlobNames.parseBlob(name).isPresent()) {
                     blobs += bytes;
                 } else {
@@ -339,7 +368,7 @@ public final class StoreInspector {
                 }
             }
         }
-        return new StoreFindings.DiskUsage(segments, hints, blobs, others, segments + hints + blobs + others);
+        return new StoreFindings.DiskUsage(segments, hints, image, blobs, others, segments + hints + image + blobs + others);
     }
 
     private static long length(Path file) throws IOException {

@@ -19,7 +19,7 @@ import picocli.CommandLine.Command;
         header = "Verify a whole store: every checksum, every hint, the index.",
         description = {
             "",
-            "Checks that no file is newer than the MANIFEST, and reads every record of every segment, every hint and every chunk of every large"
+            "Checks that no file is newer than the MANIFEST, and reads every record of every segment, every hint, the keydir image and every chunk of every large"
                     + " value. Then checks that the keydir (the in-memory index) that recovery would load agrees with"
                     + " the records. Takes no lock: other processes may write and merge meanwhile. Exits with 3 if"
                     + " anything is damaged.",
@@ -43,6 +43,7 @@ public final class VerifyCommand extends ReportingCommand<VerifyResult> {
             } catch (CorruptionException e) {
                 anomalies.add(0, Anomaly.unlisted(e));
             }
+            ImageFindings image = ImageFindings.find(view.directory(), anomalies);
             VerifyResult.KeydirResult keydir;
             BlobFindings blobs;
             BlobsInspector look = new BlobsInspector(view.directory());
@@ -57,7 +58,7 @@ public final class VerifyCommand extends ReportingCommand<VerifyResult> {
                 blobs = look.files();
             }
             return new VerifyResult(
-                    files.store(), files.generation(), files.segments(), keydir, blobs, List.copyOf(anomalies));
+                    files.store(), files.generation(), files.segments(), keydir, image, blobs, List.copyOf(anomalies));
         }
     }
 

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param segments the result for each segment and its hint
  * @param keydir the result of comparing the keydir with the segments; null if not requested, or if the store cannot be
  *     opened
+ * @param image the result of verifying the keydir image; null if there is none, or if not requested
  * @param blobs the result of verifying every chunk of the live blobs; null if there are none, or if not requested
  * @param anomalies the problems found
  */
@@ -28,6 +29,7 @@ public record VerifyResult(
         long generation,
         List<SegmentResult> segments,
         @Nullable KeydirResult keydir,
+        @OmitIfNull @Nullable ImageFindings image,
         @OmitIfNull @Nullable BlobFindings blobs,
         List<Anomaly> anomalies)
         implements HasAnomalies {
@@ -109,7 +111,7 @@ public record VerifyResult(
         }
         long generation = paths.stream().distinct().count() == 1 ? parts.get(0).generation : 0;
         String name = common == null || common.toString().isEmpty() ? "." : common.toString();
-        return new VerifyResult(name, generation, segments, null, null, anomalies);
+        return new VerifyResult(name, generation, segments, null, null, null, anomalies);
     }
 
     private static boolean isParentOfAll(Path parent, List<Path> paths) {
@@ -145,7 +147,11 @@ public record VerifyResult(
                     + (good
                             ? style.good(style.tick()) + " matches the segments"
                             : style.bad(style.cross()) + " is wrong")
-                    + ": " + Units.counted(keydir.keys(), "key") + ", from the hints");
+                    + ": " + Units.counted(keydir.keys(), "key") + (image == null || image.usable() == 0 ? ", from the hints" : ", from the image and the hints"));
+        }
+        if (image != null) {
+            String mark = image.unusable().isEmpty() ? style.good(style.tick()) : style.bad(style.cross());
+            printer.line("keydir image " + mark + " " + image.describe());
         }
         BlobFindings.lines(blobs, style).forEach(line -> printer.line("blobs " + line));
         SegmentResult uncompared = segments.stream()

@@ -6,6 +6,7 @@ import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.Json;
 import io.stave.cli.common.KeySpaces;
 import io.stave.cli.inspect.Anomaly;
+import io.stave.cli.inspect.ImageFindings;
 import io.stave.cli.inspect.RecordHistogram;
 import io.stave.cli.inspect.StoreFindings;
 import io.stave.cli.terminal.Style;
@@ -142,12 +143,10 @@ final class HtmlReport {
         legend("expired", space.expired(), all, "expired");
         legend("tombstone", space.tombstones(), all, "tombstones");
         StoreFindings.DiskUsage files = found.files();
-        String blobs = files.blobs() == 0 ? "" : ", blobs " + Units.bytes(files.blobs());
         page.raw("</ul>")
                 .element(
                         "p class=\"quiet\"",
-                        "Files: segments " + Units.bytes(files.segments()) + ", hints " + Units.bytes(files.hints())
-                                + blobs + ", other " + Units.bytes(files.others()) + ".");
+                        "Files: " + files.describe() + ", other " + Units.bytes(files.others()) + ".");
         StoreFindings.Compression compression = found.compression();
         if (compression != null) {
             page.element(
@@ -309,6 +308,7 @@ final class HtmlReport {
     }
 
     private void keydirAndOpen() {
+        ImageFindings image = found.image();
         long load = Math.round(1000 * found.keydir().load());
         page.raw("<div class=\"pair\"><section class=\"card\"><h2>Keydir</h2><div class=\"stack\">")
                 .raw(Html.part("live", load, 1000, "slots used"))
@@ -319,11 +319,12 @@ final class HtmlReport {
                         100 * found.keydir().load(),
                         Units.bytes(found.keydir().bytes()),
                         Units.bytes(found.keydir().bytes() / Math.max(1, found.keys()))))
+                .text(image == null ? "" : " Image on disk: " + image.describe() + ".")
                 .raw("</p></section>\n<section class=\"card\"><h2>Opening the store</h2>");
         timeline(found.recovery().phases());
         RecoveryReport report = found.recovery().report();
         page.raw("<p class=\"quiet\">")
-                .text("Opened for reading in " + Units.duration(report.duration()) + ": "
+                .text("Opened for reading in " + Units.duration(report.duration()) + ": " + (report.keydirRestored() ? "keydir image, " : "")
                         + Units.counted(report.segmentsFromHints(), "segment") + " from hints, "
                         + Units.count(report.segmentsScanned()) + " scanned, "
                         + Units.bytes(report.bytesScanned()) + " read.")

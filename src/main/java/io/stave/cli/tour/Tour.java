@@ -134,10 +134,12 @@ final class Tour {
             progress.step("closing");
         }
 
+        deleteKeydirImage();
         try (Stave store = open("from hints", "reopening from hints")) {
             check("reopened from hints", store);
         }
 
+        deleteKeydirImage();
         delete("*" + HintFile.SUFFIX);
         try (Stave store = open("without hints", "reopening without hints")) {
             check("reopened without hints", store);
@@ -186,6 +188,11 @@ final class Tour {
             }
             progress.at(++done, plan.changes().size());
         }
+    }
+
+    /** A large store would otherwise open without reading its hints or segments. */
+    private void deleteKeydirImage() throws IOException {
+        delete("keydir-*.table");
     }
 
     private void delete(String glob) throws IOException {

@@ -101,7 +101,7 @@ final class RebuildInspection {
         damages.replaceAll(damage -> damage.withRecords(record -> seen.add(record.version())));
         List<Rebuild.UndecidedKey> undecided = copied.size() == 0 ? List.of() : UndecidedKeys.find(contents, copied);
         Rebuild rebuild = new Rebuild(reason, List.copyOf(leftovers), undecided, warnings.list(damages));
-        return new RepairPlan(manifest(), List.copyOf(damages), List.of(), rebuild);
+        return new RepairPlan(manifest(), List.copyOf(damages), List.of(), List.of(), rebuild);
     }
 
     private boolean isObsolete(FoundSegment segment) throws IOException {

@@ -109,6 +109,9 @@ public final class Repair {
                     replaceSegments(directory, quarantine, plan);
                 }
             }
+            for (String table : plan.tables()) {
+                boolean unused = directory.delete(table);
+            }
             replaceHints(directory, plan);
             return plan;
         }

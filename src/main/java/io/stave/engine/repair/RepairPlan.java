@@ -15,20 +15,22 @@ import org.jspecify.annotations.Nullable;
  * @param manifest the MANIFEST that it starts from; for a rebuild, a new one with the intact segments
  * @param damages the segments to replace, and what is salvaged from each
  * @param hints the intact segments whose hints are damaged
+ * @param tables the file names of the unusable tables of the keydir image
  * @param rebuild null unless the MANIFEST is rebuilt
  */
 public record RepairPlan(
         Manifest manifest,
         List<Damage> damages,
         List<ListedSegment> hints,
+        List<String> tables,
         @Nullable Rebuild rebuild) {
 
     /** Whether there is nothing to repair. */
     public boolean isEmpty() {
-        return !changesSegments() && hints.isEmpty();
+        return !changesSegments() && hints.isEmpty() && tables.isEmpty();
     }
 
-    /** Whether more than hints is repaired. */
+    /** Whether more than hints and tables is repaired. */
     public boolean changesSegments() {
         return !damages.isEmpty() || rebuild != null;
     }
@@ -63,6 +65,7 @@ public record RepairPlan(
                 hints.stream()
                         .filter(segment -> later.segment(segment.id()).isPresent())
                         .toList(),
+                tables,
                 null);
     }
 
@@ -71,6 +74,7 @@ public record RepairPlan(
         Map<String, String> reasons = new TreeMap<>();
         damages.forEach(damage -> reasons.put(damage.file(), damage.reason()));
         hints.forEach(segment -> reasons.put(HintFile.name(segment.id()), "damaged"));
+        tables.forEach(table -> reasons.put(table, "unusable"));
         return reasons;
     }
 }

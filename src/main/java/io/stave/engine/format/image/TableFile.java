@@ -5,7 +5,10 @@ import io.stave.FormatVersionException;
 import io.stave.engine.format.image.TableHeader.SegmentEntry;
 import io.stave.engine.io.ChecksumMask;
 import io.stave.engine.io.FileHeader;
+import io.stave.engine.io.MappedFile;
+import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.keydir.SavedTable;
 import io.stave.engine.keydir.TableShape;
@@ -151,6 +154,20 @@ public final class TableFile {
                 decodeSegments(in.position(SEGMENTS_OFFSET), (int) segments));
         long seed = seed(header, bytes);
         return new Content(header, (index, into) -> readBlock(file, seed, blocksOffset + (long) index * BLOCK, into));
+    }
+
+    /** Verifies the header and every block of a file. Throws {@link IOException} if any is damaged. */
+    public static void verify(ReadableFile file) throws IOException {
+        Mapping mapping = file.map(Math.min(file.length(), StoreDirectory.MAX_MAPPING));
+        try {
+            Content content = read(new MappedFile(file.name(), mapping));
+            byte[] block = new byte[BLOCK];
+            for (int i = 0; i < SavedTable.blockCount(content.header.shape()); i++) {
+                content.blocks.read(i, block);
+            }
+        } finally {
+            mapping.release();
+        }
     }
 
     private static List<SegmentEntry> decodeSegments(ByteBuffer in, int count) {
