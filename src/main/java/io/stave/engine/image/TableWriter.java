@@ -3,6 +3,7 @@ package io.stave.engine.image;
 import io.stave.engine.format.image.TableFile;
 import io.stave.engine.format.image.TableHeader;
 import io.stave.engine.format.image.TableHeader.SegmentEntry;
+import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.StoreDirectory;
@@ -16,7 +17,9 @@ import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,7 +89,7 @@ public final class TableWriter {
     private void write(CompactKeydir keydir, int table) throws IOException {
         long watermark = published.getAsLong();
         List<SegmentEntry> segments =
-                store.segments().list().stream().map(TableWriter::entry).toList();
+                store.segments().list().stream().filter(TableWriter::isIdentifiable).map(TableWriter::entry).toList();
         ByteBuffer slots;
         TableShape shape;
         do {
@@ -104,12 +107,26 @@ public final class TableWriter {
                 manifest.history().idAt(lastSequence),
                 TableHeader.hashCheck(store.hash()),
                 shape,
-                segments);
+                stillListed(segments));
         store.errorHandler().check();
         try (WritableFile file = directory.create(temporaryName(table))) {
             TableFile.write(file, header, slots);
             file.force();
         }
+    }
+
+    /** A segment with neither a digest nor a sequence could be mistaken for one that gets its id after a rollback. */
+    private static boolean isIdentifiable(Segment segment) {
+        return segment.state() == Segment.State.SEALED || segment.maxSequence() >= segment.minSequence();
+    }
+
+    /**
+     * Omits the inputs of merges that have committed, whose keys the copy may show in the outputs. An open with the
+     * previous MANIFEST lacks those outputs, so it must replay the inputs.
+     */
+    private List<SegmentEntry> stillListed(List<SegmentEntry> segments) {
+        Set<Long> listed = store.manifestEditor().manifest().segments().stream().map(ListedSegment::id).collect(Collectors.toSet());
+        return segments.stream().filter(segment -> listed.contains(segment.id())).toList();
     }
 
     private static SegmentEntry entry(Segment segment) {

@@ -138,8 +138,9 @@ public final class KeydirImage {
             if (index < 0) {
                 continue;
             }
-            known[index] = true;
             ListedSegment segment = current.get(index);
+            // Without a digest to compare, this may be another segment: ids are reused after a rollback.
+            known[index] = segment.isSealed() || !entry.sealed();
             if (entry.sealed() && segment.isSealed()) {
                 require(entry.digest() == segment.digest(), "one of its segments was replaced");
                 SegmentEntry other = sealedSegments.get(entry.id());
