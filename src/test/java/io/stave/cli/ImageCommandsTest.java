@@ -29,7 +29,11 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the commands that inspect and repair a store with a keydir image. */
 class ImageCommandsTest {
 
-    private static final Options OPTIONS = Options.defaults().segmentLength(4096).blobThreshold(1000).durability(Durability.OS).mergePolicy(MergePolicy.manual());
+    private static final Options OPTIONS = Options.defaults()
+            .segmentLength(4096)
+            .blobThreshold(1000)
+            .durability(Durability.OS)
+            .mergePolicy(MergePolicy.manual());
 
     @TempDir
     Path directory;
@@ -76,7 +80,8 @@ class ImageCommandsTest {
         try (Stave open = open(store)) {
             put(open, 7);
         }
-        long bytes = Files.size(store.resolve(TableFile.name(table))) + Files.size(store.resolve(TableFile.name(table ^ 1)));
+        long bytes =
+                Files.size(store.resolve(TableFile.name(table))) + Files.size(store.resolve(TableFile.name(table ^ 1)));
         String summary = "2 of 256 tables usable, " + Units.bytes(bytes) + ", up to 7 records behind";
         assertContains(summary, run(0, "verify", store));
         assertContains(summary, run(0, "info", store));
@@ -110,7 +115,10 @@ class ImageCommandsTest {
             put(open, 40);
             StoreInternals.saveTables(open, index -> index == table);
         }
-        Files.copy(other.resolve(TableFile.name(table)), store.resolve(TableFile.name(table)), StandardCopyOption.REPLACE_EXISTING);
+        Files.copy(
+                other.resolve(TableFile.name(table)),
+                store.resolve(TableFile.name(table)),
+                StandardCopyOption.REPLACE_EXISTING);
         assertContains("another secret", run(3, "verify", store));
         assertContains("with 40 keys", run(0, "repair", store));
         run(0, "verify", store);

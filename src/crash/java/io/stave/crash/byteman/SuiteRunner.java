@@ -211,8 +211,8 @@ final class SuiteRunner extends Runner {
      * that the MANIFEST does not list.
      */
     private void leaveCrashedStore() throws Exception {
-        try (Jvm child =
-                Jvm.start(Workload.class, storeOptions(), settings.withoutMerge().toArguments())) {
+        try (Jvm child = Jvm.start(
+                Workload.class, storeOptions(), settings.withoutMerge().toArguments())) {
             child.await(Run.WARMED_UP);
             // Segments are sealed in order, so a second hint file proves that the first segment is sealed.
             awaitFiles(child, 2, ".hint", 0);
@@ -230,11 +230,15 @@ final class SuiteRunner extends Runner {
         settings = settings.epoch(2, scratch.directory("journals-2"));
     }
 
-    private void awaitFiles(Jvm child, int count, String suffix, long minLength) throws IOException, InterruptedException {
+    private void awaitFiles(Jvm child, int count, String suffix, long minLength)
+            throws IOException, InterruptedException {
         long deadline = System.nanoTime() + HANG_TIMEOUT.toNanos();
         while (true) {
             try (Stream<Path> files = Files.list(settings.store())) {
-                if (files.filter(file -> file.toString().endsWith(suffix) && file.toFile().length() >= minLength).count() >= count) {
+                if (files.filter(file -> file.toString().endsWith(suffix)
+                                        && file.toFile().length() >= minLength)
+                                .count()
+                        >= count) {
                     return;
                 }
             }

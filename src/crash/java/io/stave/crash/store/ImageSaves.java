@@ -22,7 +22,8 @@ public final class ImageSaves {
 
     /** A new store starts with a complete image, so that recovery has one to use wherever a fault strikes. */
     static Stave open(Settings settings) throws IOException {
-        Stave store = Engine.open(RealDirectory.create(settings.store()), settings.options(), EngineSettings.DEFAULT.withImageKeys(0));
+        Stave store = Engine.open(
+                RealDirectory.create(settings.store()), settings.options(), EngineSettings.DEFAULT.withImageKeys(0));
         if (!StoreInternals.keydirLoad(store).isDeferred()) {
             StoreInternals.saveImage(store);
         }

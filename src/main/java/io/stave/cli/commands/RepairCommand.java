@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
                     + " hint names the lost records, an older or deleted value may reappear.",
             "",
             "A missing, damaged or stale MANIFEST is rebuilt from the segments, and so are hints."
- + " Unusable tables of the keydir image are deleted.",
+                    + " Unusable tables of the keydir image are deleted.",
             "",
             "A torn write left at the end of the log by a crash is not damage: opening the store truncates it. Takes the lock"
                     + " of the store, and exits with 4 if another process has it open for writing. --dry-run takes no lock, and exits with 3 if there is something to repair.",
@@ -154,7 +154,9 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
                 keys,
                 RebuiltManifest.of(plan, bytes.form()),
                 plan.hints().stream()
-                        .map(segment -> HintFile.name(segment.id())).toList(), plan.tables());
+                        .map(segment -> HintFile.name(segment.id()))
+                        .toList(),
+                plan.tables());
     }
 
     private Findings.Segment segment(Damage damage) {

@@ -154,8 +154,8 @@ public record Anomaly(
     /** A hint that passes verification but does not match its segment. */
     static Anomaly different(SegmentFiles files, HintDiff.Result diff) {
         HintDiff.Difference first = diff.differences().get(0);
-        String expected =
-                "at offset " + first.offset() + " of the segment, key " + KeySpaces.readable(first.key(), ByteEncoding.AUTO) + ": " + first.segment();
+        String expected = "at offset " + first.offset() + " of the segment, key "
+                + KeySpaces.readable(first.key(), ByteEncoding.AUTO) + ": " + first.segment();
         String others = diff.differing() == 1 ? "" : ", and " + (diff.differing() - 1) + " other differences";
         String recovery = "none: the hint's checksums are valid, so it is trusted";
         String advice = "run '" + rebuildCommand(files, diff.segment().id()) + "', and report this as a bug";
@@ -173,7 +173,11 @@ public record Anomaly(
     static Anomaly tables(Map<String, String> reasons) {
         Map.Entry<String, String> first = reasons.entrySet().iterator().next();
         String others = reasons.size() == 1 ? "" : "; " + reasons.size() + " tables are unusable, which --json lists";
-        return hint(first.getKey(), 0, "a usable table of the keydir image", first.getValue() + others,
+        return hint(
+                first.getKey(),
+                0,
+                "a usable table of the keydir image",
+                first.getValue() + others,
                 "no data is lost: an open loads these keys from the hints, which takes longer",
                 "run 'stave repair STORE' while no writer has the store open, or restart the writer and let it run");
     }
@@ -255,7 +259,8 @@ public record Anomaly(
 
     /** A damaged or missing blob for the given key. */
     static Anomaly blob(CorruptionException damage, byte[] key) {
-        String recovery = "none: opening the store does not read blobs; reading the key " + KeySpaces.readable(key, ByteEncoding.AUTO) + " fails";
+        String recovery = "none: opening the store does not read blobs; reading the key "
+                + KeySpaces.readable(key, ByteEncoding.AUTO) + " fails";
         String advice =
                 "restore the file from a backup while the store is closed, or put the value again; also check the disk";
         return lost(damage, recovery, advice);

@@ -5,7 +5,6 @@ import io.stave.CorruptionException;
 import io.stave.ReadOnlyStave;
 import io.stave.StoreIOException;
 import io.stave.StoredRecord;
-import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.terminal.ProgressReporter;
 import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.format.blob.UploadJournal;
@@ -186,8 +185,7 @@ final class BlobsInspector {
             dropUnreferenced(store);
         }
         missing.forEach((file, record) -> anomalies.add(Anomaly.blob(
-                new CorruptionException(file, 0, "a blob of " + record.length + " bytes", "no file"),
-                record.key)));
+                new CorruptionException(file, 0, "a blob of " + record.length + " bytes", "no file"), record.key)));
         return all((long) anomalies.size() - before);
     }
 

@@ -28,12 +28,14 @@ public record ImageFindings(int tables, int usable, long bytes, long recordsBehi
         } else if (found.usable() == 0) {
             return null;
         }
-        return new ImageFindings(CompactKeydir.stripes(), found.usable(), found.bytes(), found.recordsBehind(), found.unusable());
+        return new ImageFindings(
+                CompactKeydir.stripes(), found.usable(), found.bytes(), found.recordsBehind(), found.unusable());
     }
 
     /** Returns a one-line summary. */
     public String describe() {
-        String lag = recordsBehind == 0 ? ", up to date" : ", up to " + Units.counted(recordsBehind, "record") + " behind";
+        String lag =
+                recordsBehind == 0 ? ", up to date" : ", up to " + Units.counted(recordsBehind, "record") + " behind";
         return usable + " of " + tables + " tables usable, " + Units.bytes(bytes) + (usable == 0 ? "" : lag);
     }
 }

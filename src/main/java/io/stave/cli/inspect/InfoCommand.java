@@ -244,9 +244,10 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
     private static void recovery(StoreFindings.Recovery recovery, ReportPrinter printer) {
         RecoveryReport report = recovery.report();
         printer.heading("time to open");
-        printer.line(Units.duration(report.duration()) + " (read-only): " + (report.keydirRestored() ? "keydir image, " : "")
-                + report.segmentsFromHints() + " segments from hints, " + report.segmentsScanned()
-                + " scanned, " + Units.bytes(report.bytesScanned()) + " read");
+        printer.line(
+                Units.duration(report.duration()) + " (read-only): " + (report.keydirRestored() ? "keydir image, " : "")
+                        + report.segmentsFromHints() + " segments from hints, " + report.segmentsScanned()
+                        + " scanned, " + Units.bytes(report.bytesScanned()) + " read");
         for (StoreFindings.Phase phase : recovery.phases()) {
             printer.line(Text.left(phase.name(), 10)
                     + Units.duration(Duration.ofNanos((long) (phase.millis() * 1e6)))

@@ -283,7 +283,8 @@ public final class StoreInspector {
 
     /** An open from the keydir image skips most hints, so it cannot report their damage. */
     private void verifyHints(StoreView view) throws IOException {
-        KeyHash hash = new KeyHash(view.manifest().secret().first(), view.manifest().secret().second());
+        KeyHash hash = new KeyHash(
+                view.manifest().secret().first(), view.manifest().secret().second());
         for (ListedSegment segment : view.manifest().segments()) {
             String name = HintFile.name(segment.id());
             try {
@@ -292,7 +293,8 @@ public final class StoreInspector {
                 }
             } catch (BadHintException e) {
                 if (view.isStillListed(segment.id())) {
-                    anomalies.add(Anomaly.rejected(new RecoveryReport.RejectedHint(name, String.valueOf(e.getMessage()))));
+                    anomalies.add(
+                            Anomaly.rejected(new RecoveryReport.RejectedHint(name, String.valueOf(e.getMessage()))));
                 }
             }
         }
@@ -368,7 +370,8 @@ public final class StoreInspector {
                 }
             }
         }
-        return new StoreFindings.DiskUsage(segments, hints, image, blobs, others, segments + hints + image + blobs + others);
+        return new StoreFindings.DiskUsage(
+                segments, hints, image, blobs, others, segments + hints + image + blobs + others);
     }
 
     private static long length(Path file) throws IOException {

@@ -147,7 +147,8 @@ public record VerifyResult(
                     + (good
                             ? style.good(style.tick()) + " matches the segments"
                             : style.bad(style.cross()) + " is wrong")
-                    + ": " + Units.counted(keydir.keys(), "key") + (image == null || image.usable() == 0 ? ", from the hints" : ", from the image and the hints"));
+                    + ": " + Units.counted(keydir.keys(), "key")
+                    + (image == null || image.usable() == 0 ? ", from the hints" : ", from the image and the hints"));
         }
         if (image != null) {
             String mark = image.unusable().isEmpty() ? style.good(style.tick()) : style.bad(style.cross());

@@ -324,7 +324,8 @@ final class HtmlReport {
         timeline(found.recovery().phases());
         RecoveryReport report = found.recovery().report();
         page.raw("<p class=\"quiet\">")
-                .text("Opened for reading in " + Units.duration(report.duration()) + ": " + (report.keydirRestored() ? "keydir image, " : "")
+                .text("Opened for reading in " + Units.duration(report.duration()) + ": "
+                        + (report.keydirRestored() ? "keydir image, " : "")
                         + Units.counted(report.segmentsFromHints(), "segment") + " from hints, "
                         + Units.count(report.segmentsScanned()) + " scanned, "
                         + Units.bytes(report.bytesScanned()) + " read.")

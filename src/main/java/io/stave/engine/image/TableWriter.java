@@ -88,8 +88,10 @@ public final class TableWriter {
 
     private void write(CompactKeydir keydir, int table) throws IOException {
         long watermark = published.getAsLong();
-        List<SegmentEntry> segments =
-                store.segments().list().stream().filter(TableWriter::isIdentifiable).map(TableWriter::entry).toList();
+        List<SegmentEntry> segments = store.segments().list().stream()
+                .filter(TableWriter::isIdentifiable)
+                .map(TableWriter::entry)
+                .toList();
         ByteBuffer slots;
         TableShape shape;
         do {
@@ -125,8 +127,12 @@ public final class TableWriter {
      * previous MANIFEST lacks those outputs, so it must replay the inputs.
      */
     private List<SegmentEntry> stillListed(List<SegmentEntry> segments) {
-        Set<Long> listed = store.manifestEditor().manifest().segments().stream().map(ListedSegment::id).collect(Collectors.toSet());
-        return segments.stream().filter(segment -> listed.contains(segment.id())).toList();
+        Set<Long> listed = store.manifestEditor().manifest().segments().stream()
+                .map(ListedSegment::id)
+                .collect(Collectors.toSet());
+        return segments.stream()
+                .filter(segment -> listed.contains(segment.id()))
+                .toList();
     }
 
     private static SegmentEntry entry(Segment segment) {

@@ -40,7 +40,9 @@ public record ImageInspection(int usable, long bytes, long recordsBehind, Map<St
     public static ImageInspection of(StoreDirectory directory) throws IOException {
         KeydirImage image = KeydirImage.map(directory); // first, so that no table is ahead of the MANIFEST or the log
         try {
-            return image.exists() ? verify(directory, image, validate(directory, image)) : new ImageInspection(0, 0, 0, Map.of());
+            return image.exists()
+                    ? verify(directory, image, validate(directory, image))
+                    : new ImageInspection(0, 0, 0, Map.of());
         } finally {
             image.release();
         }
@@ -61,7 +63,10 @@ public record ImageInspection(int usable, long bytes, long recordsBehind, Map<St
                 }
             }
             if (!replaced) {
-                image.validate(manifest, new KeyHash(manifest.secret().first(), manifest.secret().second()), segments);
+                image.validate(
+                        manifest,
+                        new KeyHash(manifest.secret().first(), manifest.secret().second()),
+                        segments);
                 return segments;
             }
         }
@@ -72,14 +77,23 @@ public record ImageInspection(int usable, long bytes, long recordsBehind, Map<St
         try (ReadableFile file = directory.open(SegmentNames.segment(segment.id()))) {
             SegmentHeader header = SegmentHeader.read(file, segment.storeId(), segment.id());
             ScanResult found = new SegmentScanner().scan(file, header, file.length(), true, record -> {});
-            return found.records() == 0 ? segment : ListedSegment.sealed(
-                    segment.storeId(), segment.id(), found.end(), found.digest(), found.minSequence(), found.maxSequence());
+            return found.records() == 0
+                    ? segment
+                    : ListedSegment.sealed(
+                            segment.storeId(),
+                            segment.id(),
+                            found.end(),
+                            found.digest(),
+                            found.minSequence(),
+                            found.maxSequence());
         }
     }
 
     private static ImageInspection verify(StoreDirectory directory, KeydirImage image, List<ListedSegment> segments) {
         Map<String, String> unusable = new TreeMap<>(image.rejected());
-        long[] entries = segments.stream().mapToLong(segment -> maxEntries(directory, segment)).toArray();
+        long[] entries = segments.stream()
+                .mapToLong(segment -> maxEntries(directory, segment))
+                .toArray();
         int usable = 0;
         long bytes = 0;
         long behind = 0;

@@ -68,7 +68,8 @@ final class RepairInspection {
         }
         RepairInspection inspection = new RepairInspection(directory, manifest);
         inspection.inspect();
-        List<String> tables = List.copyOf(ImageInspection.of(directory).unusable().keySet());
+        List<String> tables =
+                List.copyOf(ImageInspection.of(directory).unusable().keySet());
         return new RepairPlan(manifest, List.copyOf(inspection.damages), List.copyOf(inspection.hints), tables, null);
     }
 

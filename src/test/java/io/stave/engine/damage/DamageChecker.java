@@ -9,7 +9,6 @@ import io.stave.StaveException;
 import io.stave.StoreIOException;
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.image.TableFile;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Operation;
@@ -108,7 +107,8 @@ final class DamageChecker {
     private void checkIntactTablesAreUsed(RecoveryReport report) {
         if (touched.stream().noneMatch(this::isEssential) && !touched.containsAll(image.files(".table"))) {
             require(report.keydirRestored(), "the keydir image was not used: " + report);
-            require(report.keydirRejected() == null || touched.stream().anyMatch(TableFile::isName),
+            require(
+                    report.keydirRejected() == null || touched.stream().anyMatch(TableFile::isName),
                     "an intact table was rejected: " + report);
         }
     }

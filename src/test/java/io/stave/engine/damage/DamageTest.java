@@ -101,7 +101,8 @@ class DamageTest {
                 }
             }
         }
-        DamageCampaign campaign = run(new DamageCampaign("tables", 0, all.size(), number -> all.get((int) number)), 10, 20);
+        DamageCampaign campaign =
+                run(new DamageCampaign("tables", 0, all.size(), number -> all.get((int) number)), 10, 20);
         assertEquals(all.size(), campaign.count(Verdict.AS_BEFORE), campaign::toString);
     }
 
@@ -111,7 +112,9 @@ class DamageTest {
         StoreImage image = StoreImages.ALL_TABLES.get();
         List<String> files = new ArrayList<>(image.files(".seg"));
         files.addAll(image.files(".hint"));
-        image.files(".table").stream().filter(table -> image.file(table).length > SavedTable.BLOCK_LENGTH).forEach(files::add);
+        image.files(".table").stream()
+                .filter(table -> image.file(table).length > SavedTable.BLOCK_LENGTH)
+                .forEach(files::add);
         assertEquals(6, files.size(), files::toString);
         run(new DamageCampaign("all tables", 0, 1 << files.size(), chosen -> flipChosen(image, files, chosen)), 1, 1);
     }

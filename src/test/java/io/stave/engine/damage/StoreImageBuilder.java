@@ -247,7 +247,9 @@ final class StoreImageBuilder {
         try {
             for (String name : disk.list()) {
                 // Other files depend on thread timing, and a seed must be reproducible.
-                if (name.equals("MANIFEST") || TableFile.isName(name) || name.matches("[0-9a-f]{16}\\.(seg|hint|blob|upload)")) {
+                if (name.equals("MANIFEST")
+                        || TableFile.isName(name)
+                        || name.matches("[0-9a-f]{16}\\.(seg|hint|blob|upload)")) {
                     files.put(name, disk.content(name));
                 }
             }

@@ -195,7 +195,14 @@ enum StoreImages implements Supplier<StoreImage> {
     }),
 
     /** One table of the keydir image with a live key, and one whose key was deleted since. */
-    SMALL_TABLES(() -> new StoreImageBuilder().withFixedSecret(1).open().put(0, 9).put(1, 9).saveTablesOf(0, 1).delete(1).close()),
+    SMALL_TABLES(() -> new StoreImageBuilder()
+            .withFixedSecret(1)
+            .open()
+            .put(0, 9)
+            .put(1, 9)
+            .saveTablesOf(0, 1)
+            .delete(1)
+            .close()),
 
     /** Tables from before and after a merge, the last of which reflect writes in the unsealed log. */
     STALE_TABLES(() -> {
@@ -203,14 +210,33 @@ enum StoreImages implements Supplier<StoreImage> {
         for (int i = 0; i < 30; i++) {
             builder.put(i % 11, 8 + 23 * i);
         }
-        builder.saveTablesOf(range(0, 8)).remember().delete(0).put(1, 50).delete(2).close().remember().open();
+        builder.saveTablesOf(range(0, 8))
+                .remember()
+                .delete(0)
+                .put(1, 50)
+                .delete(2)
+                .close()
+                .remember()
+                .open();
         builder.merge().saveTablesOf(2, 3).remember().put(3, 20).delete(4).putUnsynced(5, 30);
         return builder.saveTablesOf(4, 5).putUnsynced(6, 8).crash();
     }),
 
     /** A complete and current keydir image, so that an open reads no hint. */
-    ALL_TABLES(() -> new StoreImageBuilder().withFixedSecret(3).open().put(0, 9).put(1, 9).put(2, 9).close()
-            .open().delete(1).put(2, 20).close().open().saveAllTables().close()),
+    ALL_TABLES(() -> new StoreImageBuilder()
+            .withFixedSecret(3)
+            .open()
+            .put(0, 9)
+            .put(1, 9)
+            .put(2, 9)
+            .close()
+            .open()
+            .delete(1)
+            .put(2, 20)
+            .close()
+            .open()
+            .saveAllTables()
+            .close()),
 
     /** Another store, with the same segment names. */
     FOREIGN(() -> new StoreImageBuilder()

@@ -10,8 +10,6 @@ import io.stave.Stave;
 import io.stave.StoreFullException;
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
-import io.stave.engine.StoreInternals;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.CrashState;

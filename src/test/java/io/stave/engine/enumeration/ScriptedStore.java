@@ -2,7 +2,6 @@ package io.stave.engine.enumeration;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
 import io.stave.BlobUpload;
@@ -144,7 +143,8 @@ final class ScriptedStore {
     /** Opens a store that serves from its keydir image until {@link #finishLoad}. Chronicle Map has no image. */
     void openDeferred() {
         open();
-        assertEquals(ChosenKeydir.isCompact(), StoreInternals.keydirLoad(store()).isDeferred());
+        assertEquals(
+                ChosenKeydir.isCompact(), StoreInternals.keydirLoad(store()).isDeferred());
     }
 
     /** Copies the image into memory, and completes the recovery. */

@@ -86,7 +86,10 @@ public final class ImageChecks {
             accounting.add(store.stats().keys() + " keys");
             store.stats().segments().forEach(each -> accounting.add(each.fileName() + ": live " + each.liveBytes()));
         }
-        copy(disk).list().stream().filter(name -> name.endsWith(".blob")).sorted().forEach(accounting::add);
+        copy(disk).list().stream()
+                .filter(name -> name.endsWith(".blob"))
+                .sorted()
+                .forEach(accounting::add);
         assertEquals(List.of(), disk.leaks());
         return new Recovered(contents, accounting, report);
     }

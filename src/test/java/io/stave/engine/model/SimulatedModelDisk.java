@@ -8,8 +8,6 @@ import io.stave.SegmentStats;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.engine.Engine;
-import io.stave.engine.StoreInternals;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.image.KeydirImage;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;

@@ -19,7 +19,6 @@ import io.stave.StaveException;
 import io.stave.StaveReader;
 import io.stave.StoreIOException;
 import io.stave.WriteOptions;
-import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.support.TestClock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -390,7 +389,9 @@ public final class StoreModel {
 
     /** Saves the tables of the keys whose bits are set in {@code choice}. */
     void saveTables(int choice) {
-        int[] keys = IntStream.range(0, Keys.COUNT).filter(key -> (choice >> key & 1) != 0).toArray();
+        int[] keys = IntStream.range(0, Keys.COUNT)
+                .filter(key -> (choice >> key & 1) != 0)
+                .toArray();
         disk.holdSealing(false);
         try {
             ImageChecks.saveTablesOf(store, keys);

@@ -24,7 +24,10 @@ import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.ActionChainArbitrary;
 import net.jqwik.api.state.Transformer;
 
-/** Model-based tests with random writes, merges, saves of the keydir image, reopens and crashes, on a simulated and a real disk. */
+/**
+ * Model-based tests with random writes, merges, saves of the keydir image, reopens and crashes, on a simulated and a
+ * real disk.
+ */
 @Tag("proof")
 class StoreModelProperties {
 

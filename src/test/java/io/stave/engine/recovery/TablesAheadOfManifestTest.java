@@ -34,7 +34,8 @@ import org.junit.jupiter.api.Test;
  */
 class TablesAheadOfManifestTest {
 
-    private static final Options OPTIONS = Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
+    private static final Options OPTIONS =
+            Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
 
     private final SimulatedDirectory disk = new SimulatedDirectory();
     private final GateDirectory gate = new GateDirectory(new SimulatedProcess(disk));
