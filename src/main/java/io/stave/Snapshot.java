@@ -71,8 +71,8 @@ public interface Snapshot extends AutoCloseable, ReadView {
     }
 
     /**
-     * Returns the entry of a key in this snapshot. The lookup works like {@link #range} and is slower than reading from
-     * the store: it probes every segment, and the first call may have to sort the keys of some.
+     * Returns the entry of a key in this snapshot. It costs little more than reading from the store, unless the key has
+     * changed and its segment has been merged since the snapshot was opened.
      *
      * @param key the key, 1 to {@value Stave#MAX_KEY_LENGTH} bytes
      * @return the entry, or null if the key is absent

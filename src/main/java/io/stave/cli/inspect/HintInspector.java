@@ -56,7 +56,7 @@ final class HintInspector {
             }
         });
         boolean indexTrusted = verifies(trusted, Anomaly.RECOVERY_WITHOUT_INDEX, () -> {
-            try (SortedHint hint = SortedHint.open(files::openHint, true)) {
+            try (SortedHint hint = SortedHint.open(files.openHint(), files.directory())) {
                 if (hint != null) {
                     hint.verify();
                 }

@@ -216,13 +216,13 @@ final class KeyFinder {
         }
 
         private void searchEntries(HintReader hint) throws BadHintException {
-            try (SortedHint sorted = SortedHint.open(files::openHint, true)) {
+            try (SortedHint sorted = SortedHint.open(files.openHint(), files.directory())) {
                 if (sorted == null) {
                     hint.read(this::offer); // formats 1 and 2 have no index
                     return;
                 }
                 for (int run = 0; run < sorted.runs(); run++) {
-                    HintCursor entry = sorted.walk(run).seek(key, key, false);
+                    HintCursor entry = sorted.iterator(run).seek(key, key, false);
                     if (entry != null) {
                         offer(entry);
                     }

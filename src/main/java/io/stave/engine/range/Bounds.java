@@ -43,9 +43,4 @@ public record Bounds(byte[] from, byte @Nullable [] to, boolean descending) {
         byte[] next = Arrays.copyOf(key, key.length + 1); // appending a zero gives the immediate successor
         return Arrays.compareUnsigned(from, next) >= 0 ? this : new Bounds(next, to, false);
     }
-
-    /** Whether a key is past the end of the bounds, in scan order. */
-    boolean isPastEnd(byte[] key) {
-        return descending ? Arrays.compareUnsigned(key, from) < 0 : to != null && Arrays.compareUnsigned(key, to) >= 0;
-    }
 }

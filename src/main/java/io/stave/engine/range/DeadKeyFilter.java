@@ -58,11 +58,6 @@ final class DeadKeyFilter {
         this.index = first;
     }
 
-    /** A filter that lets every key through, tombstones included. */
-    static DeadKeyFilter none(Bounds bounds) {
-        return new DeadKeyFilter(DeadRanges.NONE, bounds, 0, Long.MIN_VALUE, span -> {});
-    }
-
     /** Returns the bounds that remain for a run with no records above {@code maxSequence}, or null if none do. */
     @Nullable
     Bounds start(long maxSequence) {

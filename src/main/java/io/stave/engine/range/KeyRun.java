@@ -11,15 +11,18 @@ import java.util.Arrays;
 abstract class KeyRun {
 
     /** A lower bound on the sequences in the run. */
-    final long minSequence;
+    long minSequence;
 
     /** An upper bound on the sequences in the run. */
-    final long maxSequence;
+    long maxSequence;
 
     /** The position of the key in {@link #bytes}. */
     int keyAt;
 
     int keyLength;
+
+    /** The first bytes of the key, which decide most comparisons; see {@link AbbreviatedKeys#word}. */
+    long keyHead;
 
     /** The record's location: segment handle, offset and length. */
     int segment;
@@ -33,11 +36,6 @@ abstract class KeyRun {
     /** In epoch milliseconds, or {@link RecordFormat#NO_EXPIRY}. */
     long expiry;
 
-    KeyRun(long minSequence, long maxSequence) {
-        this.minSequence = minSequence;
-        this.maxSequence = maxSequence;
-    }
-
     /** Seeks to the first key within the bounds, in scan order. Returns false if there is none. */
     abstract boolean seek(Bounds bounds) throws IOException;
 
@@ -48,11 +46,20 @@ abstract class KeyRun {
     abstract byte[] bytes() throws IOException;
 
     final int compareKey(KeyRun other) throws IOException {
+        if (keyHead != other.keyHead) {
+            return Long.compare(keyHead, other.keyHead);
+        }
         return Arrays.compareUnsigned(
                 bytes(), keyAt, keyAt + keyLength, other.bytes(), other.keyAt, other.keyAt + other.keyLength);
     }
 
     final int compareKey(byte[] key) throws IOException {
         return Arrays.compareUnsigned(bytes(), keyAt, keyAt + keyLength, key, 0, key.length);
+    }
+
+    /** Whether the current key is past the end of the bounds, in scan order. */
+    final boolean isPastEnd(Bounds bounds) throws IOException {
+        byte[] to = bounds.to();
+        return bounds.descending() ? compareKey(bounds.from()) < 0 : to != null && compareKey(to) >= 0;
     }
 }

@@ -70,17 +70,23 @@ public final class LiveKeys implements RangeSource {
     }
 
     /** Lists the segments last, so that they contain everything published up to then. */
-    private SortedKeys.View view() {
+    private ScanView view() {
         long published = timeline.published().getAsLong();
         long now = timeline.now().getAsLong();
-        return new SortedKeys.View(
-                published, now, reads.segments().stream().map(LiveKeys::part).toList());
+        return new LiveView(published, now, reads.segments());
     }
 
-    /** A hint that was missing at open may not have been rebuilt yet. */
-    private static SortedKeys.Part part(Segment segment) {
-        boolean hinted = segment.hint().isReady();
-        return new SortedKeys.Part(segment, segment.length(), hinted);
+    private record LiveView(long published, long time, List<Segment> segments) implements ScanView {
+        @Override
+        public long length(Segment segment) {
+            return segment.length();
+        }
+
+        /** A hint that was missing at open may not have been rebuilt yet. */
+        @Override
+        public boolean usesHint(Segment segment) {
+            return segment.hint().isReady();
+        }
     }
 
     @Override
@@ -105,10 +111,6 @@ public final class LiveKeys implements RangeSource {
         }
         return entry;
     }
-
-    /** Does nothing, because all cursors share this object. */
-    @Override
-    public void close() {}
 
     /** Frees the sorted keys. Called when the store is closed. */
     public void end() {

@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -19,12 +18,15 @@ public final class MergedKeys {
     private record Position(
             byte[] key, int segment, int offset, int length, long sequence, boolean tombstone, long expiry) {}
 
+    private static final Position START = new Position(new byte[0], 0, 0, 0, 0, false, 0);
+
     private final Bounds bounds;
     private final DeadKeyFilter filter;
+    private final ScanWorkspace workspace;
     private final KeyRun[] heap;
     private int size;
 
-    private Position current = new Position(new byte[0], 0, 0, 0, 0, false, 0);
+    private Position current = START;
 
     /** The positions after the current one that {@link #peek} has found, and the failure that follows them, if any. */
     private final ArrayDeque<Position> peeked = new ArrayDeque<>(0);
@@ -39,13 +41,15 @@ public final class MergedKeys {
     private boolean tombstone;
     private long expiry;
 
-    MergedKeys(Bounds bounds, Collection<? extends KeyRun> runs, DeadKeyFilter filter) throws IOException {
+    MergedKeys(Bounds bounds, ScanWorkspace workspace, DeadKeyFilter filter) throws IOException {
         this.bounds = bounds;
         this.filter = filter;
-        this.heap = new KeyRun[runs.size()];
-        for (KeyRun run : runs) {
+        this.workspace = workspace;
+        this.heap = workspace.runs();
+        for (int i = 0; i < workspace.count(); i++) {
+            KeyRun run = heap[i];
             Bounds rest = filter.start(run.maxSequence);
-            if (rest != null && run.seek(rest)) {
+            if (rest != null && run.seek(rest) && !run.isPastEnd(bounds)) {
                 heap[size++] = run;
             }
         }
@@ -105,10 +109,6 @@ public final class MergedKeys {
         while (size > 0) {
             KeyRun top = heap[0];
             byte[] reached = Arrays.copyOfRange(top.bytes(), top.keyAt, top.keyAt + top.keyLength);
-            if (bounds.isPastEnd(reached)) {
-                size = 0;
-                break;
-            }
             Span dead = filter.covering(reached, top.maxSequence);
             if (dead != null) {
                 Bounds rest = filter.beyond(dead);
@@ -123,11 +123,10 @@ public final class MergedKeys {
             }
             filter.wasted(entries - 1);
             if (filter.startedSlowly() && filter.isPublished(sequence)) {
-                filter.onlyNewerFrom(reached, oldestRemaining(), heap.length);
+                filter.onlyNewerFrom(reached, oldestRemaining(), workspace.count());
             }
             filter.endStretch(reached);
-            // The filter keeps the original key, and callers may change theirs.
-            return new Position(reached.clone(), segment, offset, length, sequence, tombstone, expiry);
+            return new Position(reached, segment, offset, length, sequence, tombstone, expiry);
         }
         filter.endStretch(null);
         return null;
@@ -150,21 +149,17 @@ public final class MergedKeys {
 
     /** Restores the heap after the top run has moved. */
     private void moved(boolean hasKey) throws IOException {
-        if (!hasKey) {
+        if (!hasKey || heap[0].isPastEnd(bounds)) {
             heap[0] = heap[--size];
         }
         sink(0);
     }
 
     /** A lower bound on the sequences that the scan can still return, including the current key's. */
-    private long oldestRemaining() throws IOException {
+    private long oldestRemaining() {
         long oldest = sequence;
-        byte[] to = bounds.to();
         for (int i = 0; i < size; i++) {
-            KeyRun run = heap[i];
-            if (bounds.descending() ? run.compareKey(bounds.from()) >= 0 : to == null || run.compareKey(to) < 0) {
-                oldest = Math.min(oldest, run.minSequence);
-            }
+            oldest = Math.min(oldest, heap[i].minSequence);
         }
         return oldest;
     }
@@ -199,7 +194,7 @@ public final class MergedKeys {
         return bounds.descending() ? order > 0 : order < 0;
     }
 
-    /** The current key, in a fresh array. */
+    /** The current key, which must not be modified. */
     public byte[] key() {
         return current.key;
     }
@@ -229,5 +224,11 @@ public final class MergedKeys {
     /** The record's expiry in epoch milliseconds, or {@link io.stave.engine.format.segment.RecordFormat#NO_EXPIRY}. */
     public long expiry() {
         return current.expiry;
+    }
+
+    /** Ends the scan. Optional, but must not be called twice. */
+    void close() {
+        size = 0;
+        workspace.recycle();
     }
 }

@@ -6,6 +6,7 @@ import io.stave.KeyCollisionException;
 import io.stave.Range;
 import io.stave.StoreIOException;
 import io.stave.ValueTooLargeException;
+import io.stave.engine.io.ExpiryCursor;
 import io.stave.engine.io.FileErrors;
 import java.io.IOException;
 import java.util.HashSet;
@@ -18,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  * Iterates over the keys of a range and looks each one up. Its position is just the last key, so if a merge deletes a
  * segment that it is reading, it reopens the rest of the range.
  */
-final class RangeCursor<T> implements Range.Cursor<T> {
+final class RangeCursor<T> implements Range.Cursor<T>, ExpiryCursor {
 
     private final RangeSource source;
     private final Lookup<T> look;
-    private final Set<String> damagedSegments = new HashSet<>();
+    private Set<String> damagedSegments = Set.of();
 
     /** The original bounds. */
     private final Bounds bounds;
@@ -69,6 +70,11 @@ final class RangeCursor<T> implements Range.Cursor<T> {
         return next;
     }
 
+    @Override
+    public long expiry() {
+        return Objects.requireNonNull(keys).expiry();
+    }
+
     private boolean advance() {
         damage = null;
         while (true) {
@@ -83,7 +89,7 @@ final class RangeCursor<T> implements Range.Cursor<T> {
                     if (!open.next()) {
                         return false;
                     }
-                    last = open.key().clone(); // the caller may modify the key it receives
+                    last = open.key();
                     pending = true;
                 }
                 found = look.at(open);
@@ -118,9 +124,10 @@ final class RangeCursor<T> implements Range.Cursor<T> {
         damage = null;
         if (pending) {
             pending = false;
-            return Objects.requireNonNull(keys).key();
+            return Objects.requireNonNull(keys).key().clone();
         }
         if (met instanceof CorruptionException corruption) {
+            damagedSegments = new HashSet<>(damagedSegments);
             damagedSegments.add(corruption.file());
         }
         return null;
@@ -130,8 +137,10 @@ final class RangeCursor<T> implements Range.Cursor<T> {
     public void close() {
         if (!closed) {
             closed = true;
-            keys = null;
-            source.close();
+            if (keys != null) {
+                keys.close();
+                keys = null;
+            }
         }
     }
 }

@@ -30,7 +30,4 @@ public interface RangeSource {
     Entry entry(MergedKeys keys, @Nullable Extent ahead) throws IOException;
 
     ReadAhead readAhead();
-
-    /** Releases the cursor's resources. */
-    void close();
 }

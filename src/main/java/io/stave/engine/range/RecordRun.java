@@ -1,5 +1,6 @@
 package io.stave.engine.range;
 
+import io.stave.engine.format.hint.AbbreviatedKeys;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.ReadableFile;
 import java.io.IOException;
@@ -15,26 +16,28 @@ final class RecordRun extends KeyRun {
     /** Enough for the header, the expiry and most keys. */
     private static final int INITIAL_BUFFER_SIZE = 128;
 
-    private final ReadableFile file;
-    private final int[] offsets;
+    private ReadableFile file;
+    private SortedRecords records;
     private ByteBuffer record = allocate(INITIAL_BUFFER_SIZE);
     private boolean descending;
     private int at;
 
-    /**
-     * The records of a run. Immutable and shared by all scans.
-     *
-     * @param offsets the record offsets, sorted by key
-     * @param end the offset up to which this run and the earlier ones cover the segment
-     */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
-    record Records(int[] offsets, long minSequence, long maxSequence, long end) {}
+    RecordRun(int segment, ReadableFile file, SortedRecords records) {
+        reset(segment, file, records);
+    }
 
-    RecordRun(int segment, ReadableFile file, Records records) {
-        super(records.minSequence, records.maxSequence);
-        this.segment = segment;
-        this.file = file;
-        this.offsets = records.offsets;
+    /** Switches to another run, keeping the buffer. */
+    final void reset(int newSegment, ReadableFile newFile, SortedRecords newRecords) {
+        segment = newSegment;
+        file = newFile;
+        records = newRecords;
+        minSequence = records.minSequence();
+        maxSequence = records.maxSequence();
+        at = -1;
+    }
+
+    SortedRecords records() {
+        return records;
     }
 
     private static ByteBuffer allocate(int bytes) {
@@ -45,20 +48,31 @@ final class RecordRun extends KeyRun {
     boolean seek(Bounds bounds) throws IOException {
         descending = bounds.descending();
         byte[] bound = descending ? bounds.to() : bounds.from();
-        at = bound == null ? offsets.length : firstFrom(bound);
-        if (descending) {
-            at--;
-        }
-        return load();
+        int index = (bound == null ? records.count() : firstFrom(bound)) - (descending ? 1 : 0);
+        return exists(index) && !isKnownPastEnd(index, bounds) && load(index);
+    }
+
+    private boolean isKnownPastEnd(int index, Bounds bounds) {
+        AbbreviatedKeys keys = records.keys();
+        byte[] end = descending ? bounds.from() : bounds.to();
+        return keys != null
+                && end != null
+                && (descending ? keys.get(index) < keys.abbreviate(end) : keys.get(index) > keys.abbreviate(end));
     }
 
     /** Returns the index of the first key that is not smaller than {@code bound}. */
     private int firstFrom(byte[] bound) throws IOException {
         int low = 0;
-        int high = bound.length == 0 ? 0 : offsets.length;
+        int high = bound.length == 0 ? 0 : records.count();
+        AbbreviatedKeys keys = records.keys();
+        if (keys != null && high > 0) {
+            long word = keys.abbreviate(bound);
+            low = keys.countBelow(word);
+            high = keys.countUpTo(word, low);
+        }
         while (low < high) {
             int middle = (low + high) >>> 1;
-            read(offsets[middle]);
+            moveTo(middle);
             if (compareKey(bound) < 0) {
                 low = middle + 1;
             } else {
@@ -70,8 +84,7 @@ final class RecordRun extends KeyRun {
 
     @Override
     boolean next() throws IOException {
-        at += descending ? -1 : 1;
-        return load();
+        return load(descending ? at - 1 : at + 1);
     }
 
     @Override
@@ -80,23 +93,35 @@ final class RecordRun extends KeyRun {
         return record.array();
     }
 
-    private boolean load() throws IOException {
-        if (at < 0 || at >= offsets.length) {
+    private boolean exists(int index) {
+        return index >= 0 && index < records.count();
+    }
+
+    private boolean load(int index) throws IOException {
+        if (!exists(index)) {
             return false;
         }
-        read(offsets[at]);
+        moveTo(index);
         return true;
     }
 
+    void moveTo(int index) throws IOException {
+        if (index != at) {
+            read(records.offsets()[index]);
+            at = index;
+        }
+    }
+
     private void read(int from) throws IOException {
-        int flags = fill(from, record.capacity());
+        int flags = fill(from, INITIAL_BUFFER_SIZE);
         keyLength = RecordFormat.keyLength(record, 0);
         int end = RecordFormat.keyOffset(0, flags) + keyLength;
-        if (end > record.capacity()) {
-            record = allocate(2 * end);
+        if (end > INITIAL_BUFFER_SIZE) {
+            record = end > record.capacity() ? allocate(2 * end) : record;
             int unused = fill(from, end);
         }
         keyAt = end - keyLength;
+        keyHead = AbbreviatedKeys.word(bytes(), keyAt, keyLength);
         offset = from;
         boolean expires = (flags & RecordFormat.EXPIRY) != 0;
         length = RecordFormat.length(keyLength, RecordFormat.valueLength(record, 0), expires);

@@ -1,15 +1,14 @@
 package io.stave.engine.range;
 
 import io.stave.CorruptionException;
+import io.stave.engine.format.hint.BadHintException;
+import io.stave.engine.format.hint.SortedHint;
 import io.stave.engine.format.segment.SegmentHeader;
-import io.stave.engine.format.segment.SegmentWalk;
-import io.stave.engine.io.FileHandles;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.range.DeadRanges.Span;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.SegmentHint;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -17,7 +16,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,36 +28,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SortedKeys {
 
-    /**
-     * The number of oldest segments whose hints are kept open; others are reopened for each block. Limited to 1/32 of
-     * the file descriptor limit, since a server needs the rest for its connections.
-     */
-    private static final long MAX_OPEN_HINTS = Math.min(256, FileHandles.limit() / 32);
-
     private final Function<Segment, ReadableFile> files;
+
+    /** The segments that are sorted in memory, by id. */
     private final Map<Long, SegmentKeys> bySegment = new ConcurrentHashMap<>();
-    private final AtomicReference<@Nullable SegmentWalk> spareWalk = new AtomicReference<>();
+
+    /** The segments whose hints have failed. The store and each snapshot make their own attempt. */
+    private final Set<Segment> failedHints = ConcurrentHashMap.newKeySet();
+
+    private final ScanWorkspace.Pool workspaces;
     private final AtomicReference<DeadRanges> dead;
 
     /** For a snapshot, the sorted keys of its store. */
     private final @Nullable SortedKeys store;
-
-    /**
-     * The part of a segment to scan.
-     *
-     * @param length only records below this offset are included
-     * @param hintCounts whether the hint can be used: it exists, and only the latest record of each key in the segment
-     *     matters
-     */
-    public record Part(Segment segment, long length, boolean hintCounts) {}
-
-    /**
-     * The data that one scan reads.
-     *
-     * @param published the parts contain all records up to this sequence, and those are published; 0 if unknown
-     * @param time the time that determines expiry, in epoch milliseconds
-     */
-    public record View(long published, long time, List<Part> parts) {}
 
     /** {@code files} opens segments, which stay open while this object is in use. */
     SortedKeys(Function<Segment, ReadableFile> files) {
@@ -70,6 +51,7 @@ public final class SortedKeys {
 
         this.files = files;
         this.store = store;
+        this.workspaces = store == null ? new ScanWorkspace.Pool() : store.workspaces;
         this.dead = new AtomicReference<>(store == null ? DeadRanges.NONE : store.dead.get());
     }
 
@@ -79,45 +61,72 @@ public final class SortedKeys {
     }
 
     /**
-     * Merges the keys of all parts of a view.
+     * Merges the keys of all segments of a view.
      *
      * @param damaged the names of segments to read only up to their first corrupt record
      * @throws CorruptionException if corruption in another segment hides some of its keys
      */
-    public MergedKeys merge(Supplier<View> current, Bounds bounds, Set<String> damaged) throws IOException {
+    public MergedKeys merge(Supplier<ScanView> current, Bounds bounds, Set<String> damaged) throws IOException {
         DeadRanges known = Objects.requireNonNull(dead.get()); // before the view is taken: see DeadKeyFilter
-        View view = current.get();
-        long published = damaged.isEmpty() ? view.published : 0;
-        DeadKeyFilter filter = new DeadKeyFilter(known, bounds, published, view.time, this::remember);
-        List<KeyRun> runs = new ArrayList<>();
-        SegmentWalk spare = spareWalk.getAndSet(null);
-        SegmentWalk walk = spare == null ? new SegmentWalk() : spare;
-        try {
-            for (int i = 0; i < view.parts.size(); i++) {
-                Part part = view.parts.get(i);
-                if (part.length > SegmentHeader.LENGTH && !isSkipped(part.segment, filter)) {
-                    SegmentKeys keys = keysOf(part.segment);
-                    if (store != null && part.segment.state() == Segment.State.ACTIVE) {
-                        keys.startFrom(store.keysOfActive(part.segment), part.length, walk);
-                    }
-                    keys.addTo(runs, part, i < MAX_OPEN_HINTS, walk, damaged.contains(part.segment.name()));
-                }
+        ScanView view = current.get();
+        long published = damaged.isEmpty() ? view.published() : 0;
+        DeadKeyFilter filter = new DeadKeyFilter(known, bounds, published, view.time(), this::remember);
+        ScanWorkspace scan = workspaces.take();
+        for (Segment segment : view.segments()) {
+            if (filter.start(segment.maxSequence()) != null && !(view.usesHint(segment) && addHint(segment, scan))) {
+                addRecords(segment, view.length(segment), scan, damaged.contains(segment.name()));
             }
-        } finally {
-            spareWalk.set(walk);
         }
-        forgetOthers(view.parts);
-
-        return new MergedKeys(bounds, runs, filter);
+        (store == null ? this : store).evictObsolete();
+        return new MergedKeys(bounds, scan, filter);
     }
 
-    /** A segment with in-memory runs is never skipped, so that they are dropped once it has a hint. */
-    private boolean isSkipped(Segment segment, DeadKeyFilter filter) {
-        if (filter.start(segment.maxSequence()) != null) {
+    /** Returns false if the segment has to be sorted in memory instead. */
+    private boolean addHint(Segment segment, ScanWorkspace scan) throws IOException {
+        if (!failedHints.isEmpty() && failedHints.contains(segment)) {
             return false;
         }
-        SegmentKeys keys = bySegment.get(segment.id());
-        return keys == null || keys.usesHint();
+        SegmentHint hint = segment.hint();
+        try {
+            SortedHint sorted = hint.sorted();
+            if (sorted != null) {
+                scan.addHint(this, segment, sorted);
+                return true;
+            }
+            if (hint.isReady()) {
+                failedHints.add(segment);
+                keysOf(segment).readUnsorted(hint, segment.length(), scan);
+            }
+        } catch (BadHintException e) {
+            failedHints.add(segment);
+        }
+        return false;
+    }
+
+    private void addRecords(Segment segment, long length, ScanWorkspace scan, boolean evenIfDamaged)
+            throws IOException {
+        if (length <= SegmentHeader.LENGTH) {
+            return;
+        }
+        if (segment.hint().isClosed()) {
+            throw new SegmentReplacedException(segment.name());
+        }
+        SegmentKeys keys = keysOf(segment);
+        if (store != null && segment.state() == Segment.State.ACTIVE) {
+            keys.startFrom(store.keysOf(segment), length, scan);
+        }
+        keys.addTo(scan, length, evenIfDamaged);
+    }
+
+    /**
+     * Reads the segment from now on, unless its hint failed only because it is being replaced. Returns the exception
+     * that makes the cursor restart after its last key.
+     */
+    SegmentReplacedException hintFailed(Segment segment, BadHintException failure) {
+        if (segment.hint().isReady()) {
+            failedHints.add(segment);
+        }
+        return new SegmentReplacedException(segment.name(), failure);
     }
 
     private void remember(Span span) {
@@ -127,25 +136,30 @@ public final class SortedKeys {
         }
     }
 
-    /** Drops the runs of formerly active segments, which nothing else does if only snapshots run range scans. */
-    private SegmentKeys keysOfActive(Segment segment) {
-        bySegment.values().removeIf(SegmentKeys::isOutdated);
-        return keysOf(segment);
-    }
-
     void forgetDeadRanges() {
         dead.set(DeadRanges.NONE);
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private SegmentKeys keysOf(Segment segment) {
-        return bySegment.computeIfAbsent(segment.id(), id -> new SegmentKeys(segment, files.apply(segment)));
+        SegmentKeys keys = bySegment.get(segment.id());
+        if (keys == null) {
+            keys = bySegment.computeIfAbsent(segment.id(), id -> new SegmentKeys(segment, files.apply(segment)));
+        }
+        if (keys.segment() != segment) {
+            keys.reloaded(segment);
+        }
+        return keys;
     }
 
-    /** Evicts segments that merges have replaced. They are rebuilt on demand if still needed. */
-    private void forgetOthers(List<Part> parts) {
-        if (bySegment.size() > parts.size()) {
-            Set<Long> ids = parts.stream().map(part -> part.segment.id()).collect(Collectors.toSet());
-            bySegment.keySet().retainAll(ids);
+    /** Drops the in-memory runs of segments that have been given a hint or replaced. */
+    private void evictObsolete() {
+        bySegment.values().removeIf(keys -> {
+            SegmentHint hint = keys.segment().hint();
+            return hint.isClosed() || (hint.isReady() && !failedHints.contains(keys.segment()));
+        });
+        if (!failedHints.isEmpty()) {
+            failedHints.removeIf(segment -> segment.hint().isClosed());
         }
     }
 

@@ -39,7 +39,8 @@ public final class StoreRange implements Range {
     @Override
     public Cursor<byte[]> keys() {
         RangeSource source = sources.get();
-        return new RangeCursor<>(source, bounds, keys -> source.contains(keys) ? keys.key() : null);
+        return new RangeCursor<>(
+                source, bounds, keys -> source.contains(keys) ? keys.key().clone() : null);
     }
 
     @Override

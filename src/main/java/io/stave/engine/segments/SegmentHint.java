@@ -18,8 +18,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hint of one segment. It knows whether the file can be used, holds its index and verified blocks for the store and
- * all snapshots, and falls back to the segment.
+ * The hint of one segment. It knows whether the file can be used, holds its index and mapping for the store and all
+ * snapshots, and falls back to the segment.
  *
  * <pre>
  *   UNSEALED --&gt; READY &lt;--&gt; REBUILDING        any state --&gt; CLOSED
@@ -105,7 +105,7 @@ public final class SegmentHint {
         enter(State.READY, 0);
     }
 
-    /** Frees the index and the file descriptor. Scans that still use them may get a {@link BadHintException}. */
+    /** Frees the index and the mapping. Scans that still use them may get a {@link BadHintException}. */
     public void close() {
         enter(State.CLOSED, 0);
     }
@@ -127,17 +127,16 @@ public final class SegmentHint {
     /**
      * Returns the entries in key order, loading the index on first use. The result is shared and must not be closed.
      *
-     * @param keepOpen whether a file that this call opens may stay open, instead of being reopened for each block
      * @return null if the hint is not ready, or has the old, unsorted format
      */
-    public @Nullable SortedHint sorted(boolean keepOpen) throws BadHintException {
+    public @Nullable SortedHint sorted() throws BadHintException {
         SortedHint loaded = sorted;
-        return loaded != null ? loaded : load(keepOpen);
+        return loaded != null ? loaded : load();
     }
 
-    private synchronized @Nullable SortedHint load(boolean keepOpen) throws BadHintException {
+    private synchronized @Nullable SortedHint load() throws BadHintException {
         if (sorted == null && isReady()) {
-            sorted = SortedHint.open(this::open, keepOpen);
+            sorted = SortedHint.open(open(), directory);
         }
         return sorted;
     }

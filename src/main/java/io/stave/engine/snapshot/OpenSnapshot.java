@@ -46,14 +46,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class OpenSnapshot {
 
-    private static final PerThread<RecordReader> READER = new PerThread<>(RecordReader::new);
+    static final PerThread<RecordReader> READER = new PerThread<>(RecordReader::new);
+
+    private static final PerThread<SegmentWalk> WALK = new PerThread<>(SegmentWalk::new);
 
     private final Snapshots snapshots;
     private final SnapshotPoint point;
     private final SnapshotUndoLog undoLog;
     private final long openedNanos = System.nanoTime();
-    private final AtomicReference<@Nullable SegmentWalk> spareWalk = new AtomicReference<>();
 
+    private final AtomicReference<@Nullable SegmentWalk> spareWalk = new AtomicReference<>();
     private final Map<Segment, ReadableFile> segmentFiles = new ConcurrentHashMap<>();
     private final SortedKeys keys;
 
@@ -107,7 +109,7 @@ final class OpenSnapshot {
             if (extent == null) {
                 rememberCopy(high, low, present, segments);
             } else if (present.offset < extent.length()) {
-                undoLog.recordLocation(high, low, present.segment, present.offset);
+                undoLog.recordLocation(high, low, present.segment, present.offset, present.length);
             }
         } catch (SnapshotUndoLog.LimitException e) {
             long count = undoLog.count();
@@ -190,6 +192,27 @@ final class OpenSnapshot {
                     opened(file);
                     return file;
                 }));
+    }
+
+    /** Reads a record in one of the snapshot's segments. It is valid until the calling thread reads another. */
+    RecordCursor read(int handle, int offset, int length) throws IOException {
+        Segment segment = segment(handle);
+        RecordCursor record = snapshots.reads().points().record(segment, offset, length);
+        if (record != null) {
+            return record;
+        }
+        // A merge has replaced the segment, so only its file is left.
+        SegmentWalk walk = WALK.get();
+        try {
+            walk.open(file(segment), segment, offset, (long) offset + length);
+            record = walk.next();
+            if (record == null) {
+                throw new IOException(segment.name() + " has no record at offset " + offset);
+            }
+            return record;
+        } finally {
+            walk.close();
+        }
     }
 
     /** Returns a copy of a record's key and value. */

@@ -4,14 +4,15 @@ import io.stave.Entry;
 import io.stave.Range;
 import io.stave.Snapshot;
 import io.stave.SnapshotClosedException;
-import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.range.RangeSource;
 import io.stave.engine.range.StoreRange;
+import io.stave.engine.read.ReadAhead;
 import java.lang.ref.Cleaner;
 import java.time.Instant;
-import java.util.Arrays;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -92,11 +93,28 @@ final class SnapshotHandle implements Snapshot {
 
     @Override
     public @Nullable Entry getEntry(byte[] key) {
-        KeyBytes checked = KeyBytes.of(key);
-        byte[] next = Arrays.copyOf(key, checked.length() + 1); // the key's immediate successor
-        try (Range.Cursor<Entry> found = range(key, next).entries()) {
-            return found.hasNext() ? found.next() : null;
+        return new SnapshotLookup(this, snapshots, key).entry();
+    }
+
+    @Override
+    public boolean contains(byte[] key) {
+        return new SnapshotLookup(this, snapshots, key).exists();
+    }
+
+    /** Cold records are first fetched into the page cache in parallel, which helps unless their keys have changed. */
+    @Override
+    public List<byte @Nullable []> getAll(List<byte[]> keys) {
+        List<byte[]> all = List.copyOf(keys);
+        List<byte @Nullable []> values = new ArrayList<>(all.size());
+        ReadAhead ahead = snapshots.reads().ahead();
+        int fetched = 0;
+        for (int i = 0; i < all.size(); i++) {
+            if (i >= fetched && ahead.isWorthwhile()) {
+                fetched = i + ahead.fetch(all.subList(i, all.size())).size();
+            }
+            values.add(get(all.get(i)));
         }
+        return values;
     }
 
     @Override
@@ -115,7 +133,7 @@ final class SnapshotHandle implements Snapshot {
 
     private RangeSource ordered() {
         snapshot.ensureOpen();
-        return new SnapshotKeys(this, snapshots);
+        return new SnapshotKeys(this, snapshots, SnapshotKeys.ANY_SEQUENCE);
     }
 
     /** Opens a cursor that converts each record with {@code shape}. */

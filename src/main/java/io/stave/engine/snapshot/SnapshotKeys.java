@@ -2,22 +2,21 @@ package io.stave.engine.snapshot;
 
 import io.stave.CorruptionException;
 import io.stave.Entry;
-import io.stave.engine.common.ExpiryClock;
+import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordCursor;
-import io.stave.engine.format.segment.RecordFormat;
-import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.range.Bounds;
 import io.stave.engine.range.MergedKeys;
 import io.stave.engine.range.RangeSource;
-import io.stave.engine.range.SortedKeys.Part;
-import io.stave.engine.range.SortedKeys.View;
+import io.stave.engine.range.ScanView;
 import io.stave.engine.read.Extent;
 import io.stave.engine.read.ReadAhead;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -30,15 +29,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class SnapshotKeys implements RangeSource {
 
+    /** Stands for no restriction, since sequences are positive. */
+    static final long ANY_SEQUENCE = 0;
+
     private final SnapshotHandle handle;
     private final OpenSnapshot snapshot;
     private final Snapshots snapshots;
     private final VisibilityCheck visibility;
 
-    private final Location location = new Location();
-    private @Nullable SegmentWalk walk;
+    /** Limits the scan to the segments that can hold a record with this sequence. */
+    private final long wantedSequence;
 
-    SnapshotKeys(SnapshotHandle handle, Snapshots snapshots) {
+    SnapshotKeys(SnapshotHandle handle, Snapshots snapshots, long wantedSequence) {
+        this.wantedSequence = wantedSequence;
         this.handle = handle;
         this.snapshot = handle.snapshot();
         this.snapshots = snapshots;
@@ -64,18 +67,26 @@ final class SnapshotKeys implements RangeSource {
         }
     }
 
-    private View view() {
+    private ScanView view() {
         SnapshotPoint point = snapshot.point();
-        long published = point.partlyPublished() ? 0 : point.sequence();
-        return new View(
-                published,
-                point.time(),
-                point.extents().stream().map(this::part).toList());
+        List<Segment> segments = point.segments();
+        if (wantedSequence != ANY_SEQUENCE) {
+            segments.removeIf(each -> wantedSequence < each.minSequence() || wantedSequence > each.maxSequence());
+        }
+        boolean complete = wantedSequence == ANY_SEQUENCE && !point.partlyPublished();
+        return new View(point, complete ? point.sequence() : 0, point.time(), segments);
     }
 
-    private Part part(SnapshotPoint.Extent extent) {
-        Segment segment = extent.segment();
-        return new Part(segment, extent.length(), SegmentIterator.onlyNewestCount(snapshot.point(), segment));
+    private record View(SnapshotPoint point, long published, long time, List<Segment> segments) implements ScanView {
+        @Override
+        public long length(Segment segment) {
+            return Objects.requireNonNull(point.extent(segment.handle())).length();
+        }
+
+        @Override
+        public boolean usesHint(Segment segment) {
+            return SegmentIterator.onlyNewestCount(point, segment);
+        }
     }
 
     @Override
@@ -97,54 +108,34 @@ final class SnapshotKeys implements RangeSource {
     private boolean newestWasLive(MergedKeys keys) {
         byte[] key = keys.key();
         return !keys.tombstone()
-                && !expired(keys.expiry())
+                && !snapshot.point().hasExpired(keys.expiry())
                 && visibility.isLive(
                         keys.segment(), keys.offset(), keys.sequence(), ByteBuffer.wrap(key), 0, key.length);
-    }
-
-    private boolean expired(long expiry) {
-        return expiry != RecordFormat.NO_EXPIRY && expiry <= snapshot.point().time();
     }
 
     /**
      * Returns the previous entry of a key whose latest record was never published because the store stopped, or null.
      */
     private @Nullable Entry published(MergedKeys keys) throws IOException {
-        if (!snapshot.point().partlyPublished() || !visibility.locate(keys.key(), location)) {
+        if (!snapshot.point().partlyPublished()
+                || visibility.locate(KeyBytes.of(keys.key())) == VisibilityCheck.Found.NOWHERE) {
             return null;
         }
-        Entry entry = read(location.segment, location.offset, location.length);
-        return expired(ExpiryClock.millis(entry.expiry())) ? null : entry;
+        Location at = visibility.location(); // a stopped store no longer changes
+        return read(at.segment, at.offset, at.length);
     }
 
-    private Entry read(int handle, int offset, int length) throws IOException {
-        SegmentWalk open = walk == null ? snapshot.takeWalk() : walk;
-        walk = open;
-        Segment segment = snapshot.segment(handle);
-        long from = Integer.toUnsignedLong(offset);
+    private @Nullable Entry read(int segment, int offset, int length) throws IOException {
         try {
-            open.open(snapshot.file(segment), segment, from, from + length);
-            RecordCursor record = open.next();
-            if (record == null) {
-                throw new IOException(segment.name() + " has no record at offset " + from);
-            }
-            return snapshot.entry(record);
+            RecordCursor record = snapshot.read(segment, offset, length);
+            return snapshot.point().hasExpired(record.expiry()) ? null : snapshot.entry(record);
         } catch (CorruptionException e) {
             throw snapshots.corruption(e);
         } catch (IOException e) {
             snapshot.ensureOpen(); // it may have been closed concurrently
             throw e;
         } finally {
-            Reference.reachabilityFence(this.handle);
-        }
-    }
-
-    @Override
-    public void close() {
-        SegmentWalk open = walk;
-        if (open != null) {
-            walk = null;
-            snapshot.giveWalk(open);
+            Reference.reachabilityFence(handle);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.stave.engine.snapshot;
 
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.segments.Overlay;
 import io.stave.engine.segments.Segment;
@@ -43,7 +44,7 @@ final class SnapshotPoint {
      * @param overlay the overlay left permanently in place if the store stopped in the middle of a batch, or null
      */
     static SnapshotPoint now(long published, long now, List<Segment> listed, @Nullable Overlay overlay) {
-        List<Extent> extents = new ArrayList<>();
+        List<Extent> extents = new ArrayList<>(listed.size());
         long sequence = published;
         for (Segment segment : listed) {
             long length = segment.length();
@@ -73,6 +74,17 @@ final class SnapshotPoint {
     /** The clock time, in epoch milliseconds. */
     long time() {
         return time;
+    }
+
+    boolean hasExpired(long expiry) {
+        return expiry != RecordFormat.NO_EXPIRY && expiry <= time;
+    }
+
+    /** The segments of the {@link #extents}. */
+    List<Segment> segments() {
+        List<Segment> segments = new ArrayList<>(extents.size());
+        extents.forEach(extent -> segments.add(extent.segment));
+        return segments;
     }
 
     /** The permanent overlay of a stopped store, or null. */

@@ -5,6 +5,7 @@ import io.stave.engine.keydir.Location;
 import io.stave.engine.keydir.TableMemory;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Maps each key that has changed since a snapshot was opened to the record that was live at that time. It uses the same
@@ -17,8 +18,10 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class SnapshotUndoLog {
 
-    private static final int BY_LOCATION = 0;
-    private static final int BY_SEQUENCE = 1;
+    /** The flags of a location. Those of the record are not kept, so it may have an expiry. */
+    private static final int BY_LOCATION = Location.EXPIRY;
+
+    private static final int BY_SEQUENCE = 0;
 
     /**
      * The total size is checked every N entries, because tables smaller than a page are on the heap and bypass the
@@ -42,7 +45,12 @@ final class SnapshotUndoLog {
     private final long limit;
     private final AtomicLong allocated = new AtomicLong();
     private final AtomicLong noted = new AtomicLong();
-    private final CompactKeydir table = new CompactKeydir(new Limited());
+
+    /** Created with the first entry, since that costs as much as a short scan. Written under this. */
+    private volatile @Nullable CompactKeydir table;
+
+    // Guarded by this.
+    private boolean closed;
 
     SnapshotUndoLog(TableMemory memory, long limit) {
         this.memory = memory;
@@ -54,42 +62,63 @@ final class SnapshotUndoLog {
      *
      * @throws LimitException if the memory limit would be exceeded; nothing is recorded
      */
-    void recordLocation(long high, int low, int segment, int offset) {
-        note(high, low, segment, offset, BY_LOCATION);
+    void recordLocation(long high, int low, int segment, int offset, int length) {
+        note(high, low, segment, offset, length, BY_LOCATION);
     }
 
     /** Like {@link #recordLocation}, but identifies the record by its sequence. */
     void recordSequence(long high, int low, long sequence) {
-        note(high, low, (int) (sequence >>> 31), (int) sequence & Integer.MAX_VALUE, BY_SEQUENCE);
+        note(high, low, (int) (sequence >>> 31), (int) sequence & Integer.MAX_VALUE, 0, BY_SEQUENCE);
     }
 
-    private void note(long high, int low, int segment, int offset, int form) {
-        if (noted.getAndIncrement() % CHECK_EVERY == 0 && table.bytes() + MARGIN > limit) {
+    private void note(long high, int low, int segment, int offset, int length, int form) {
+        if (noted.getAndIncrement() % CHECK_EVERY == 0 && bytes() + MARGIN > limit) {
             throw new LimitException();
         }
-        table.put(high, low, segment, offset, 0, form, new Location());
+        CompactKeydir entries = table;
+        (entries == null ? createTable() : entries).put(high, low, segment, offset, length, form, new Location());
+    }
+
+    private synchronized CompactKeydir createTable() {
+        if (closed) {
+            throw new IllegalStateException("the undo log is closed");
+        }
+        if (table == null) {
+            table = new CompactKeydir(new Limited());
+        }
+        return table;
     }
 
     /** Looks up the entry of a key. */
     boolean find(long high, int low, Location out) {
-        return table.find(high, low, out);
+        CompactKeydir entries = table;
+        return entries != null && entries.find(high, low, out);
     }
 
     /** Whether an entry identifies this record. */
     static boolean identifies(Location entry, int segment, int offset, long sequence) {
-        return entry.flags == BY_LOCATION
-                ? entry.segment == segment && entry.offset == offset
-                : entry.segment == (int) (sequence >>> 31) && entry.offset == ((int) sequence & Integer.MAX_VALUE);
+        return isLocation(entry) ? entry.segment == segment && entry.offset == offset : sequence(entry) == sequence;
+    }
+
+    static boolean isLocation(Location entry) {
+        return entry.flags == BY_LOCATION;
+    }
+
+    /** The sequence in an entry that is not a location. */
+    static long sequence(Location entry) {
+        return Integer.toUnsignedLong(entry.segment) << 31 | entry.offset;
     }
 
     /** The number of keys that have changed. */
     long count() {
-        return table.count();
+        CompactKeydir entries = table;
+        return entries == null ? 0 : entries.count();
     }
 
     /** The memory in use, in bytes. */
     long bytes() {
-        return table.bytes();
+        CompactKeydir entries = table;
+        return entries == null ? 0 : entries.bytes();
     }
 
     long limit() {
@@ -97,8 +126,11 @@ final class SnapshotUndoLog {
     }
 
     /** Retires the memory; later calls may throw. */
-    void close() {
-        table.close();
+    synchronized void close() {
+        closed = true;
+        if (table != null) {
+            table.close();
+        }
     }
 
     /** An allocator that enforces the limit. While a table grows, both the old and the new one count. */

@@ -279,7 +279,9 @@ public final class Snapshots {
     /** Called when a snapshot has ended. Files that only it needed are deleted in the background. */
     void ended(OpenSnapshot snapshot) {
         synchronized (this) {
-            open = open.stream().filter(other -> other != snapshot).toList();
+            List<OpenSnapshot> fewer = new ArrayList<>(open);
+            fewer.remove(snapshot);
+            open = List.copyOf(fewer);
         }
         unpin(snapshot);
     }
@@ -295,10 +297,7 @@ public final class Snapshots {
     private void unpin(Object keeper) {
         List<Runnable> deletes = new ArrayList<>();
         synchronized (this) {
-            List<Pin> freed =
-                    pins.values().stream().filter(pin -> !isPinned(pin.segment)).toList();
-            freed.forEach(pin -> pins.remove(pin.segment.id()));
-            freed.forEach(pin -> deletes.add(pin.delete));
+            pins.values().removeIf(pin -> !isPinned(pin.segment) && deletes.add(pin.delete));
             blobPins.forEach(pin -> pin.keepers.remove(keeper));
             blobPins.removeIf(pin -> pin.keepers.isEmpty() && deletes.add(pin.delete));
         }

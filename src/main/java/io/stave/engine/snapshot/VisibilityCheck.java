@@ -1,7 +1,9 @@
 package io.stave.engine.snapshot;
 
+import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.keydir.Fingerprint;
+import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.KeySlice;
@@ -9,15 +11,29 @@ import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Overlay;
 import io.stave.engine.segments.ReaderEpoch;
-import io.stave.engine.segments.RecordReader;
 import io.stave.engine.segments.Segment;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Determines whether a record was the latest of its key when the snapshot was opened, using the rule described in
  * {@link OpenSnapshot}. Not thread-safe.
  */
 final class VisibilityCheck {
+
+    /** Where {@link #locate} found a key's record. */
+    enum Found {
+        /** The key was absent. */
+        NOWHERE,
+        /** At a location in one of the snapshot's segments. */
+        IN_SNAPSHOT,
+        /**
+         * At a location in another segment, because of a merge. It counts only if it is not newer than the snapshot.
+         */
+        IN_OTHER_SEGMENT,
+        /** A merge moved the record before the key changed, so the undo log has only its sequence. */
+        BY_SEQUENCE
+    }
 
     private final OpenSnapshot snapshot;
     private final KeyDirectory keydir;
@@ -29,7 +45,6 @@ final class VisibilityCheck {
     private final KeySlice range = new KeySlice();
     private final Location present = new Location();
     private final Location undone = new Location();
-    private final RecordReader reader = new RecordReader();
 
     VisibilityCheck(
             OpenSnapshot snapshot, KeyDirectory keydir, LiveSegments segments, KeyHash hash, ReaderEpoch epoch) {
@@ -61,26 +76,52 @@ final class VisibilityCheck {
         return live;
     }
 
-    /** Finds a key's record in a stopped store, which no longer changes. Returns false if the key is absent. */
-    boolean locate(byte[] key, Location into) {
-        ByteBuffer bytes = ByteBuffer.wrap(key);
-        hash.hash(bytes, 0, key.length, fingerprint);
-        range.at(bytes, 0, key.length);
+    /** Finds the record that a key had when the snapshot was opened. {@link #location} then has the details. */
+    Found locate(KeyBytes key) {
+        hash.hash(key.array(), key.offset(), key.length(), fingerprint);
+        Found found;
         int slot = epoch.enter();
         try {
             snapshot.ensureOpen();
-            boolean there = findCurrent();
-            into.segment = present.segment;
-            into.offset = present.offset;
-            into.length = present.length;
-            return there;
+            found = find(key);
+        } catch (IllegalStateException e) {
+            snapshot.ensureOpen();
+            throw e;
         } finally {
             epoch.exit(slot);
         }
+        snapshot.ensureOpen(); // as in isLive
+        return found;
+    }
+
+    private Found find(KeyBytes key) {
+        boolean there = findCurrent(key);
+        SnapshotPoint.Extent extent = there ? snapshot.point().extent(present.segment) : null;
+        if (extent != null && present.offset < extent.length()) {
+            return Found.IN_SNAPSHOT;
+        }
+        if (snapshot.undoLog().find(fingerprint.high, fingerprint.low, present)) {
+            return SnapshotUndoLog.isLocation(present) ? Found.IN_SNAPSHOT : Found.BY_SEQUENCE;
+        }
+        Segment other = there && extent == null ? segment() : null;
+        return other != null && other.minSequence() <= snapshot.point().sequence()
+                ? Found.IN_OTHER_SEGMENT
+                : Found.NOWHERE;
+    }
+
+    /** The location or undo entry that {@link #locate} found. */
+    Location location() {
+        return present;
+    }
+
+    /** The segment of that location, or null if the store no longer has it. */
+    @Nullable
+    Segment segment() {
+        return segments.get(present.segment);
     }
 
     private boolean wasLive(int segment, int offset, long sequence) {
-        boolean there = findCurrent();
+        boolean there = findCurrent(range);
         if (there && present.segment == segment && present.offset == offset) {
             return true;
         }
@@ -95,19 +136,19 @@ final class VisibilityCheck {
             return false;
         }
         snapshot.loadIfCold(copy, present.offset, RecordFormat.HEADER_LENGTH);
-        return reader.hasSequence(copy, present.offset, present.length, sequence);
+        return OpenSnapshot.READER.get().hasSequence(copy, present.offset, present.length, sequence);
     }
 
     /**
      * Looks up the key's current location. Only a permanent overlay is consulted: the changes in a transient one are
      * newer than the snapshot, and reach the undo log only when they are applied to the keydir.
      */
-    private boolean findCurrent() {
+    private boolean findCurrent(Key key) {
         Overlay over = snapshot.point().overlay();
         Overlay.Result result =
                 over == null ? Overlay.Result.UNKNOWN : over.find(fingerprint.high, fingerprint.low, present);
         return result == Overlay.Result.UNKNOWN
-                ? keydir.find(fingerprint.high, fingerprint.low, range, present)
+                ? keydir.find(fingerprint.high, fingerprint.low, key, present)
                 : result == Overlay.Result.PRESENT;
     }
 }

@@ -112,6 +112,14 @@ final class SnapshotModel {
             List<Map.Entry<ByteBuffer, ModelValue>> backwards = sorted(filtered);
             Collections.reverse(backwards);
             assertEquals(backwards, inOrder(snapshot.prefix(prefix).descending()));
+            expected.keySet().forEach(this::comparePointReads);
+            now().keySet().forEach(this::comparePointReads);
+        }
+
+        private void comparePointReads(ByteBuffer key) {
+            Entry entry = snapshot.getEntry(key.array());
+            assertEquals(expected.get(key), entry == null ? null : new ModelValue(entry.version(), entry.value()));
+            assertEquals(expected.containsKey(key), snapshot.contains(key.array()));
         }
 
         void close() {

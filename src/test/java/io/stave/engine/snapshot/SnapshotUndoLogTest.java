@@ -25,7 +25,7 @@ class SnapshotUndoLogTest {
     void undoLogIdentifiesRecordByLocation() {
         SnapshotUndoLog undoLog = new SnapshotUndoLog(memory, NO_LIMIT);
         assertFalse(undoLog.find(1, 2, entry));
-        undoLog.recordLocation(1, 2, -7, Integer.MAX_VALUE);
+        undoLog.recordLocation(1, 2, -7, Integer.MAX_VALUE, 100);
         assertTrue(undoLog.find(1, 2, entry));
         assertTrue(SnapshotUndoLog.identifies(entry, -7, Integer.MAX_VALUE, 5));
         assertFalse(SnapshotUndoLog.identifies(entry, -8, Integer.MAX_VALUE, 5));
@@ -57,7 +57,7 @@ class SnapshotUndoLogTest {
         double most = 0;
         double least = Double.MAX_VALUE;
         for (int i = 1; i <= 1_000_000; i++) {
-            undoLog.recordLocation(random.nextLong(), i, 1, i);
+            undoLog.recordLocation(random.nextLong(), i, 1, i, 100);
             if (i == 999) {
                 assertTrue(undoLog.bytes() <= 52_000, "999 keys: " + undoLog.bytes());
             }
@@ -125,7 +125,7 @@ class SnapshotUndoLogTest {
     private static int recordUntilFull(SnapshotUndoLog undoLog, Random random) {
         for (int i = 0; ; i++) {
             try {
-                undoLog.recordLocation(random.nextLong(), i, 1, i);
+                undoLog.recordLocation(random.nextLong(), i, 1, i, 100);
             } catch (SnapshotUndoLog.LimitException e) {
                 return i;
             }
@@ -136,7 +136,7 @@ class SnapshotUndoLogTest {
     void duplicateEntriesUseNoMemory() {
         SnapshotUndoLog undoLog = new SnapshotUndoLog(memory, 64 << 10);
         for (int i = 0; i < 100_000; i++) {
-            undoLog.recordLocation(1 + i % 10, 1, 1, 1);
+            undoLog.recordLocation(1 + i % 10, 1, 1, 1, 100);
         }
         assertEquals(10, undoLog.count());
     }

@@ -5,6 +5,7 @@ import io.stave.engine.io.ChecksumMask;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.StoreId;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 
@@ -99,7 +100,7 @@ final class HintFormat {
     /** The maximum block payload, which fits the longest entry. */
     static final int MAX_PAYLOAD = ENTRY_HEADER_LENGTH + EXPIRY_LENGTH + MAX_KEY;
 
-    /** The target block payload. It is small because a point lookup reads a whole block. */
+    /** The target block payload. It is small because the first seek into it reads the whole block. */
     static final int TARGET_PAYLOAD = 4 * 1024;
 
     static final int TARGET_BLOCK = BLOCK_HEADER_LENGTH + TARGET_PAYLOAD + CHECKSUM_LENGTH;
@@ -107,6 +108,10 @@ final class HintFormat {
     static final int MAX_BLOCK = BLOCK_HEADER_LENGTH + MAX_PAYLOAD + CHECKSUM_LENGTH;
 
     private HintFormat() {}
+
+    static ByteBuffer allocate(int bytes) {
+        return ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
+    }
 
     // ---- versions
 
@@ -262,27 +267,9 @@ final class HintFormat {
         return Arrays.compareUnsigned(block.array(), from, from + keyLength(block, at), key, 0, key.length);
     }
 
-    /**
-     * Scans a block in an array, whose entries end at {@code end}. Returns the position of the key's entry or of the
-     * first one that overruns the block, and {@code end} if there is neither.
-     */
-    @SuppressWarnings("ByteBufferBackingArray") // a whole heap buffer, so its array offset is 0
-    static int findEntry(ByteBuffer block, int end, byte[] key) {
-        byte[] bytes = block.array();
-        int at = BLOCK_HEADER_LENGTH;
-        while (end - at >= ENTRY_HEADER_LENGTH) {
-            int keyLength = keyLength(block, at);
-            int next = at + entryLength(flags(block, at), keyLength);
-            // Neighbouring keys share a prefix, so the last byte rules out most of them.
-            if (next > end
-                    || (keyLength == key.length
-                            && bytes[next - 1] == key[keyLength - 1]
-                            && Arrays.equals(bytes, next - keyLength, next, key, 0, keyLength))) {
-                break;
-            }
-            at = next;
-        }
-        return at;
+    /** The position just past the entry at {@code at}. */
+    static int entryEnd(ByteBuffer block, int at) {
+        return at + entryLength(flags(block, at), keyLength(block, at));
     }
 
     /** Whether these fields form a valid entry for a segment of {@code segmentLength} bytes. */

@@ -1,7 +1,6 @@
 package io.stave.engine.format.hint;
 
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
@@ -21,6 +20,7 @@ import java.util.Arrays;
  * releases. Otherwise the index could be as large as all keys together. Where truncated fences are equal, a lookup must
  * read the blocks. Immutable.
  */
+@SuppressWarnings("ByteBufferBackingArray") // whole heap buffers, so their array offset is 0
 final class HintIndex {
 
     /** The trailer after the runs: their length, and a checksum over the runs and that length. */
@@ -34,38 +34,48 @@ final class HintIndex {
     /** The longest fence that any release writes. */
     static final int MAX_FENCE = FENCE_LENGTH + HintFormat.MAX_KEY;
 
-    /** The concatenated fences. */
+    /** The concatenated fence keys. */
     private final ByteBuffer bytes;
 
-    /**
-     * The position of each fence. {@code firstFences} has the number of each run's first fence, followed by the total
-     * fence count.
-     */
+    /** The position of each fence's key, followed by the end of the last. */
     private final int[] fences;
 
+    private final int[] offsets;
+
+    /** The number of each run's first fence, followed by the total fence count. */
     private final int[] firstFences;
 
-    private HintIndex(ByteBuffer bytes, int[] fences, int[] firstFences) {
+    /** The fence keys of each run. */
+    private final AbbreviatedKeys[] abbreviated;
+
+    private HintIndex(ByteBuffer bytes, int[] fences, int[] offsets, int[] firstFences) {
         this.bytes = bytes;
         this.fences = fences;
+        this.offsets = offsets;
         this.firstFences = firstFences;
+        this.abbreviated = new AbbreviatedKeys[runs()];
+        Arrays.setAll(abbreviated, run -> abbreviate(firstFences[run], firstFences[run + 1] - 1));
     }
 
-    private static ByteBuffer allocate(int length) {
-        return ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
+    private AbbreviatedKeys abbreviate(int first, int last) {
+        AbbreviatedKeys keys = AbbreviatedKeys.between(key(first), key(last), last - first + 1);
+        for (int fence = first; fence <= last; fence++) {
+            keys.set(fence - first, keys.abbreviate(bytes.array(), keyAt(fence), keyLength(fence)));
+        }
+        return keys;
     }
 
     /** Returns a buffer with the same content and room for {@code length} more bytes. */
     private static ByteBuffer reserve(ByteBuffer bytes, int length) {
         return bytes.remaining() >= length
                 ? bytes
-                : allocate(Math.max(2 * bytes.capacity(), bytes.position() + length))
+                : HintFormat.allocate(Math.max(2 * bytes.capacity(), bytes.position() + length))
                         .put(bytes.flip());
     }
 
     /** Collects fences while blocks are written. */
     static final class Builder {
-        private ByteBuffer bytes = allocate(1 << 10);
+        private ByteBuffer bytes = HintFormat.allocate(1 << 10);
         private int run;
         private int blocks;
         private boolean shortened;
@@ -110,8 +120,9 @@ final class HintIndex {
 
     /** Parses the runs of an index incrementally. */
     static final class Parser {
-        private ByteBuffer bytes = allocate(1 << 10);
+        private ByteBuffer bytes = HintFormat.allocate(1 << 10);
         private int[] fences = new int[16];
+        private int[] offsets = new int[16];
         private int[] firstFences = new int[2];
         private int fence;
         private int run;
@@ -140,19 +151,17 @@ final class HintIndex {
             }
         }
 
-        @SuppressWarnings("ByteBufferBackingArray") // a whole heap buffer, so its array offset is 0
         private void takeFence(ByteBuffer runs) {
             int at = runs.position();
             int keyLength = keyLength(runs, at);
             int fenceLength = Math.min(keyLength, MAX_FENCE_KEY);
-            if (fence == fences.length) {
+            if (fence + 1 == fences.length) {
                 fences = Arrays.copyOf(fences, 2 * fence);
+                offsets = Arrays.copyOf(offsets, 2 * fence);
             }
-            fences[fence++] = bytes.position();
-            bytes = reserve(bytes, FENCE_LENGTH + fenceLength)
-                    .putInt(runs.getInt(at))
-                    .putShort((short) fenceLength);
-            bytes.put(runs.array(), at + FENCE_LENGTH, fenceLength);
+            bytes = reserve(bytes, fenceLength).put(runs.array(), at + FENCE_LENGTH, fenceLength);
+            offsets[fence] = runs.getInt(at);
+            fences[++fence] = bytes.position();
             runs.position(at + FENCE_LENGTH + keyLength);
             if (--left == 0) {
                 if (++run == firstFences.length) {
@@ -169,8 +178,9 @@ final class HintIndex {
 
         HintIndex finish() {
             return new HintIndex(
-                    allocate(bytes.position()).put(bytes.flip()),
-                    Arrays.copyOf(fences, fence),
+                    HintFormat.allocate(bytes.position()).put(bytes.flip()),
+                    Arrays.copyOf(fences, fence + 1),
+                    Arrays.copyOf(offsets, fence),
                     Arrays.copyOf(firstFences, run + 1));
         }
     }
@@ -179,9 +189,23 @@ final class HintIndex {
         return Short.toUnsignedInt(runs.getShort(fence + 4));
     }
 
+    private int keyLength(int fence) {
+        return fences[fence + 1] - fences[fence];
+    }
+
+    private int keyAt(int fence) {
+        return fences[fence];
+    }
+
+    private byte[] key(int fence) {
+        return Arrays.copyOfRange(bytes.array(), keyAt(fence), keyAt(fence) + keyLength(fence));
+    }
+
     /** The memory footprint in bytes. */
     int length() {
-        return bytes.capacity() + Integer.BYTES * (fences.length + firstFences.length);
+        return bytes.capacity()
+                + Integer.BYTES * (fences.length + offsets.length + firstFences.length)
+                + Long.BYTES * fences.length;
     }
 
     int runs() {
@@ -195,14 +219,13 @@ final class HintIndex {
 
     /** The start offset of a fence's block, or the end of the run for a final fence. */
     long offset(int fence) {
-        return Integer.toUnsignedLong(bytes.getInt(fences[fence]));
+        return Integer.toUnsignedLong(offsets[fence]);
     }
 
     /** Compares a fence key with {@code key} truncated to the maximum fence length. */
-    @SuppressWarnings("ByteBufferBackingArray") // a whole heap buffer, so its array offset is 0
     int compare(int fence, byte[] key) {
-        int at = fences[fence] + FENCE_LENGTH;
-        int end = at + keyLength(bytes, fences[fence]);
+        int at = keyAt(fence);
+        int end = at + keyLength(fence);
         return Arrays.compareUnsigned(bytes.array(), at, end, key, 0, Math.min(key.length, MAX_FENCE_KEY));
     }
 
@@ -211,11 +234,13 @@ final class HintIndex {
         return key.length >= MAX_FENCE_KEY && compare(fence, key) == 0;
     }
 
-    /**
-     * Returns the last fence in [{@code first}, {@code last}] that is at most {@code key}, or {@code first} if none is.
-     */
-    int find(int first, int last, byte[] key) {
-        return find(first, last, key, 0);
+    /** Returns the last fence of a run that is at most {@code key}, or its first fence if none is. */
+    int find(int run, byte[] key) {
+        AbbreviatedKeys keys = abbreviated[run];
+        long word = keys.abbreviate(key);
+        int below = keys.countBelow(word);
+        int first = firstFences[run];
+        return find(first + Math.max(0, below - 1), first + keys.countUpTo(word, below) - 1, key, 0);
     }
 
     /**
@@ -238,5 +263,31 @@ final class HintIndex {
             }
         }
         return low;
+    }
+
+    /**
+     * Places a key between a fence and the next one, on a scale of {@link BlockOutline#RANK_BITS} bits. A larger key
+     * never has a lower rank.
+     */
+    int rank(int run, int fence, byte[] key, int at, int length) {
+        AbbreviatedKeys keys = abbreviated[run];
+        long low = keys.get(fence - firstFences[run]);
+        long high = keys.get(fence - firstFences[run] + 1);
+        if ((high - low) >>> BlockOutline.RANK_BITS != 0) {
+            return scale(keys.abbreviate(key, at, length), low, high);
+        }
+        // The run's words hardly differ here, so abbreviate after the prefix that these two fences share.
+        byte[] all = bytes.array();
+        int common = AbbreviatedKeys.commonPrefix(
+                all, keyAt(fence), all, keyAt(fence + 1), Math.min(keyLength(fence), keyLength(fence + 1)));
+        return scale(
+                AbbreviatedKeys.abbreviate(all, keyAt(fence), common, key, at, length),
+                AbbreviatedKeys.word(all, keyAt(fence) + common, keyLength(fence) - common),
+                AbbreviatedKeys.word(all, keyAt(fence + 1) + common, keyLength(fence + 1) - common));
+    }
+
+    private static int scale(long word, long low, long high) {
+        long distance = Math.max(low, Math.min(high, word)) - low;
+        return (int) ((distance << Long.numberOfLeadingZeros(high - low)) >>> (Long.SIZE - BlockOutline.RANK_BITS));
     }
 }

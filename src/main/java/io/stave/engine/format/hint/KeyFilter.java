@@ -70,36 +70,6 @@ public final class KeyFilter {
         return true;
     }
 
-    /**
-     * The same for a filter in a file mapping. If the disk cannot deliver a mapped page, the JVM skips the read and
-     * throws later. The block is therefore copied over all ones, which match every key.
-     */
-    boolean mayContain(Probe probe) {
-        ByteBuffer copy = probe.block;
-        copy.putLong(0, -1).putLong(8, -1).putLong(16, -1).putLong(24, -1);
-        copy.put(0, words, block(probe.fingerprint, blocks), BLOCK_LENGTH);
-        // No branch per word, so that the cache misses of consecutive probes overlap.
-        long missing = (probe.bits[0] & ~copy.getLong(0))
-                | (probe.bits[1] & ~copy.getLong(8))
-                | (probe.bits[2] & ~copy.getLong(16))
-                | (probe.bits[3] & ~copy.getLong(24));
-        return missing == 0;
-    }
-
-    /** One fingerprint, prepared for probing many filters. Not thread-safe. */
-    public static final class Probe {
-        private final long fingerprint;
-        private final long[] bits = new long[WORDS / 2];
-        private final ByteBuffer block = ByteBuffer.allocate(BLOCK_LENGTH).order(ByteOrder.LITTLE_ENDIAN);
-
-        public Probe(long fingerprint) {
-            this.fingerprint = fingerprint;
-            for (int word = 0; word < WORDS; word++) {
-                bits[word / 2] |= Integer.toUnsignedLong(bit(fingerprint, word)) << (word % 2 * Integer.SIZE);
-            }
-        }
-    }
-
     /** The size in bytes. */
     public int length() {
         return words.limit();

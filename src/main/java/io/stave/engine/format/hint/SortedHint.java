@@ -1,60 +1,96 @@
 package io.stave.engine.format.hint;
 
+import io.stave.engine.common.Pause;
+import io.stave.engine.io.Mapping;
+import io.stave.engine.io.PerThread;
+import io.stave.engine.io.StoreDirectory;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.util.Objects;
-import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A seekable view of a hint file that is sorted by key. The index is held in memory, and blocks are read on demand.
- * Thread-safe.
+ * A hint file that is open for seeks by {@link HintIterator}s: its index, its mapped blocks, and the
+ * {@link BlockOutline} of each block that has been verified. It holds no file descriptor of its own.
+ *
+ * <p>Bytes are only ever copied out of the mapping, and the copy is verified (I9). So damage is detected even if it
+ * occurs after a block was first read.
+ *
+ * <p>Thread-safe. Each access holds a reference, and the last release frees the memory, so readers never wait (I11).
  */
+@SuppressWarnings("ByteBufferBackingArray") // whole heap buffers, so their array offset is 0
 public final class SortedHint implements AutoCloseable {
 
-    private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
+    /** Smaller outline tables are not worth a mapping. */
+    private static final int MAX_HEAP_TABLE = 16 << 10;
 
-    private final Opener opener;
+    private static final int CLOSED = Integer.MIN_VALUE;
+    private static final long CLOSE_POLL_NANOS = 100_000;
+    private static final int MAX_CLOSE_POLLS = 10_000;
+
+    private static final PerThread<ByteBuffer> BLOCK =
+            new PerThread<>(() -> HintFormat.allocate(HintFormat.TARGET_BLOCK));
+
+    private final String name;
     private final HintIndex index;
+    private final HintBlocks blocks;
+    private final Mapping file;
+    private final ByteBuffer mapped;
 
-    /** The open reader, or null if the file is reopened for each block. */
-    private final @Nullable HintReader openReader;
+    /** The number of accesses in progress, plus {@link #CLOSED}. */
+    private final AtomicInteger references = new AtomicInteger();
 
-    /**
-     * The last block read from each run, which paginated listings return to. Oversized blocks go to
-     * {@link LargeBlockCache} instead.
-     */
-    private final AtomicReferenceArray<@Nullable HintBlock> recent;
+    private final @Nullable Mapping tableMemory;
 
-    /** Opens the hint file. */
-    @FunctionalInterface
-    public interface Opener {
-        HintReader open() throws BadHintException;
-    }
+    /** The outlines by fence. Null if there was no memory for them, so that every seek verifies a whole block. */
+    private final @Nullable ByteBuffer table;
 
-    private SortedHint(Opener opener, HintIndex index, @Nullable HintReader openReader) {
-        this.opener = opener;
+    private SortedHint(HintReader reader, HintIndex index, Mapping file, StoreDirectory memory) {
+        this.name = reader.fileName();
         this.index = index;
-        this.openReader = openReader;
-        this.recent = new AtomicReferenceArray<>(index.runs());
+        this.blocks = reader.blocks();
+        this.file = file;
+        this.mapped = file.buffer();
+        int bytes = index.firstFence(index.runs()) * BlockOutline.BYTES;
+        if (bytes <= MAX_HEAP_TABLE) {
+            this.tableMemory = null;
+            this.table = HintFormat.allocate(bytes);
+        } else {
+            this.tableMemory = tryAllocate(memory, bytes);
+            this.table = tableMemory == null ? null : tableMemory.buffer();
+        }
+    }
+
+    private static @Nullable Mapping tryAllocate(StoreDirectory memory, int bytes) {
+        try {
+            return memory.allocate(bytes);
+        } catch (UncheckedIOException | OutOfMemoryError e) {
+            return null;
+        }
     }
 
     /**
-     * Loads the index of a hint file.
+     * Loads the index of a hint file and maps its blocks. Closes the reader.
      *
-     * @param keepOpen whether to keep the file open until {@link #close} instead of reopening it for each block
+     * @param memory allocates the outlines
      * @return null if the file is not sorted
-     * @throws BadHintException if the file is missing or corrupt
+     * @throws BadHintException if the file is corrupt or unreadable
      */
-    public static @Nullable SortedHint open(Opener opener, boolean keepOpen) throws BadHintException {
-        HintReader reader = opener.open();
-        boolean keeps = false;
-        try {
+    public static @Nullable SortedHint open(HintReader reader, StoreDirectory memory) throws BadHintException {
+        try (reader) {
             HintIndex index = reader.index();
-            keeps = index != null && keepOpen;
-            return index == null ? null : new SortedHint(opener, index, keeps ? reader : null);
-        } finally {
-            if (!keeps) {
-                reader.close();
+            if (index == null) {
+                return null;
+            }
+            Mapping file = reader.mapBlocks();
+            try {
+                return new SortedHint(reader, index, file, memory);
+            } catch (RuntimeException | Error e) {
+                file.release();
+                throw e;
             }
         }
     }
@@ -64,32 +100,9 @@ public final class SortedHint implements AutoCloseable {
         return index.runs();
     }
 
-    /** Returns an iterator over one run. Call {@link Walk#seek} first. */
-    public Walk walk(int run) {
-        return new Walk(run);
-    }
-
-    /**
-     * Returns the entry for a key, or null. Reads at most one block per run and, unlike an iterator, caches none.
-     *
-     * @throws BadHintException if the file is corrupt or unreadable
-     */
-    @Nullable
-    HintCursor find(byte[] key) throws BadHintException {
-        HintReader reader = Objects.requireNonNull(openReader);
-        for (int run = 0; run < runs(); run++) {
-            int first = index.firstFence(run);
-            int last = index.firstFence(run + 1) - 1;
-            if (index.compare(first, key) <= 0 && index.compare(last, key) >= 0) {
-                int fence = walk(run).find(key);
-                long from = index.offset(fence);
-                HintCursor entry = reader.findInBlock(from, (int) (index.offset(fence + 1) - from), key);
-                if (entry != null) {
-                    return entry;
-                }
-            }
-        }
-        return null;
+    /** Returns an iterator over one run for one-off use, which prefers the file to the mapping. */
+    public HintIterator iterator(int run) {
+        return new HintIterator(this, run, Mapping::readFile);
     }
 
     /**
@@ -98,191 +111,122 @@ public final class SortedHint implements AutoCloseable {
      * @throws BadHintException if a check fails
      */
     public void verify() throws BadHintException {
+        HintCursor entry = new HintCursor();
         for (int run = 0; run < runs(); run++) {
-            walk(run).verify();
+            int last = index.firstFence(run + 1) - 1;
+            byte[] previous = {};
+            for (int fence = index.firstFence(run); fence < last; fence++) {
+                checkOrder(fence, index.compare(fence, previous) > 0 || index.isAmbiguous(fence, previous));
+                ByteBuffer block = readBlock(fence, Mapping::readFile);
+                int end = HintFormat.BLOCK_HEADER_LENGTH + HintFormat.payloadLength(block, 0);
+                for (int at = HintFormat.BLOCK_HEADER_LENGTH; at < end; at = HintFormat.entryEnd(block, at)) {
+                    entry.set(block, at);
+                    byte[] key = entry.key();
+                    checkOrder(fence, Arrays.compareUnsigned(previous, key) < 0 && index.compare(fence, key) <= 0);
+                    previous = key;
+                }
+            }
+            checkOrder(last, index.compare(last, previous) == 0);
         }
     }
 
-    private HintBlock read(int run, int fence) throws BadHintException {
-        long from = index.offset(fence);
-        int length = (int) (index.offset(fence + 1) - from);
-        boolean isLong = LargeBlockCache.isLong(length);
-        HintBlock known = isLong ? LargeBlockCache.get(this, from) : recent.get(run);
-        if (known != null && known.offset() == from) {
-            return known;
-        }
-        HintBlock read = readBlock(from, length, EMPTY);
-        if (isLong) {
-            LargeBlockCache.put(this, read);
-        } else {
-            recent.set(run, read);
-        }
-        return read;
-    }
-
-    private HintBlock readBlock(long from, int length, ByteBuffer into) throws BadHintException {
-        HintReader open = openReader;
-        if (open != null) {
-            return open.readBlock(from, length, into);
-        }
-        try (HintReader once = opener.open()) {
-            return once.readBlock(from, length, into);
+    private void checkOrder(int fence, boolean ordered) throws BadHintException {
+        if (!ordered) {
+            throw new BadHintException(
+                    name, "its keys are out of order or do not match its index, near offset " + index.offset(fence));
         }
     }
 
-    /** Closes the file. Iterators still in use get a {@link BadHintException}. */
-    @Override
-    public void close() {
-        if (openReader != null) {
-            openReader.close();
+    HintIndex index() {
+        return index;
+    }
+
+    /** Fetches the outline of a block, which is read and verified the first time. */
+    void outline(int run, int fence, BlockOutline into, HintIterator.ColdReader cold) throws BadHintException {
+        retain();
+        try {
+            if (table == null || !into.load(table, fence)) {
+                into.compute(readBlock(fence, cold), index, run, fence);
+                if (table != null) {
+                    into.store(table, fence);
+                }
+            }
+        } finally {
+            release();
         }
-        LargeBlockCache.evict(this);
+    }
+
+    /** Returns a verified block, valid until the calling thread reads another. */
+    private ByteBuffer readBlock(int fence, HintIterator.ColdReader cold) throws BadHintException {
+        long offset = index.offset(fence);
+        int length = (int) (index.offset(fence + 1) - offset);
+        blocks.checkBounds(offset, length);
+        ByteBuffer block = length <= HintFormat.TARGET_BLOCK ? BLOCK.get() : HintFormat.allocate(length);
+        copy((int) offset, length, block, cold);
+        blocks.verify(block, offset, length);
+        return block;
+    }
+
+    /** Copies a slice to the start of {@code into} and verifies it. */
+    void readSlice(int offset, int length, int checksum, ByteBuffer into, HintIterator.ColdReader cold)
+            throws BadHintException {
+        copy(offset, length, into, cold);
+        CRC32C crc = new CRC32C();
+        crc.update(into.array(), 0, length);
+        if ((int) crc.getValue() != checksum) {
+            throw new BadHintException(name, "the entries at offset " + offset + " changed after they were verified");
+        }
+    }
+
+    private void copy(int offset, int length, ByteBuffer into, HintIterator.ColdReader cold) throws BadHintException {
+        retain();
+        try {
+            if (!cold.read(file, into.clear().limit(length), offset)) {
+                MappedCopy.copy(mapped, offset, into.array(), length);
+            }
+        } catch (InternalError e) {
+            throw new BadHintException(name, "the disk failed or the file was truncated", new IOException(e));
+        } finally {
+            release();
+        }
+    }
+
+    private void retain() throws BadHintException {
+        int count;
+        do {
+            count = references.get();
+            if (count < 0) {
+                throw new BadHintException(name, "it is closed");
+            }
+        } while (!references.compareAndSet(count, count + 1));
+    }
+
+    private void release() {
+        if (references.decrementAndGet() == CLOSED) {
+            free();
+        }
+    }
+
+    private synchronized void free() {
+        file.release();
+        if (tableMemory != null) {
+            tableMemory.release();
+        }
     }
 
     /**
-     * Iterates over one run in ascending or descending key order, verifying each block before use. A returned entry is
-     * valid until the next call. Not thread-safe.
+     * Unmaps the file. Iterators still in use get a {@link BadHintException}. Waits about a second at most for copies
+     * in progress, because Windows cannot delete a mapped file.
      */
-    public final class Walk {
-
-        private final int run;
-        private final int first;
-        private final int last;
-        private final HintCursor cursor = new HintCursor();
-
-        /**
-         * The current block, or null if it is oversized. There can be as many iterators as long keys, so they must not
-         * pin such blocks.
-         */
-        private @Nullable HintBlock held = HintBlock.NONE;
-
-        private boolean descending;
-        private int fence;
-        private int at;
-
-        private Walk(int run) {
-            this.run = run;
-            this.first = index.firstFence(run);
-            this.last = index.firstFence(run + 1) - 1;
-        }
-
-        /**
-         * Seeks to the first key at or after {@code from} or, if descending, to the last key before {@code to} (null
-         * for unbounded). The opposite bound is not enforced.
-         *
-         * @return the entry, or null if there is none
-         * @throws BadHintException if the file is corrupt or unreadable
-         */
-        public @Nullable HintCursor seek(byte[] from, byte @Nullable [] to, boolean newDescending)
-                throws BadHintException {
-            descending = newDescending;
-            if (index.compare(last, from) < 0 || (to != null && index.compare(first, to) > 0)) {
-                return null;
+    @Override
+    public void close() {
+        references.updateAndGet(count -> count | CLOSED);
+        for (int i = 0; i < MAX_CLOSE_POLLS; i++) {
+            if (references.get() == CLOSED) {
+                free();
+                return;
             }
-            byte[] bound = descending ? to : from;
-            fence = bound == null ? last - 1 : find(bound);
-            HintBlock block = load();
-            at = bound == null ? block.count() : block.lowerBound(bound);
-            if (descending) {
-                at--;
-            }
-            return entry();
-        }
-
-        /** Returns the fence of the last block whose first key is at most {@code key}, or the first fence. */
-        private int find(byte[] key) throws BadHintException {
-            int high = index.find(first, last - 1, key);
-            if (!index.isAmbiguous(high, key)) {
-                return high;
-            }
-            int low = index.findSmaller(first, high, key);
-            ByteBuffer block = LargeBlockCache.takeSpare();
-            while (low < high) {
-                int middle = (low + high + 1) >>> 1;
-                long from = index.offset(middle);
-                int length = (int) (index.offset(middle + 1) - from);
-                if (readBlock(from, length, block).compareKey(0, key) <= 0) {
-                    low = middle;
-                } else {
-                    high = middle - 1;
-                }
-            }
-            LargeBlockCache.returnSpare(block);
-            return low;
-        }
-
-        /** Advances in the current direction. Returns and throws like {@link #seek}. */
-        public @Nullable HintCursor next() throws BadHintException {
-            at += descending ? -1 : 1;
-            return entry();
-        }
-
-        private @Nullable HintCursor entry() throws BadHintException {
-            HintBlock block = block();
-            while (at < 0 || at >= block.count()) {
-                int next = descending ? fence - 1 : fence + 1;
-                if (next < first || next >= last) {
-                    return null;
-                }
-                fence = next;
-                block = load();
-                at = descending ? block.count() - 1 : 0;
-            }
-            HintCursor shown = held == null ? new HintCursor() : cursor;
-            shown.set(block.bytes(), block.places()[at]);
-            return shown;
-        }
-
-        /** Whether the caller may retain the current entry's backing array until the next call. */
-        public boolean holdsBlock() {
-            return held != null;
-        }
-
-        /** Returns the current entry's backing array, rereading the block if necessary. */
-        public byte[] bytes() throws BadHintException {
-            return block().bytes().array();
-        }
-
-        private void verify() throws BadHintException {
-            byte[] before = {};
-            for (fence = first; fence < last; fence++) {
-                HintBlock block = load();
-                boolean right = (index.compare(fence, before) > 0 || index.isAmbiguous(fence, before))
-                        && block.compareKey(0, before) > 0
-                        && index.compare(fence, key(block, 0)) <= 0;
-                for (int i = 1; i < block.count(); i++) {
-                    right &= block.compareKey(i, key(block, i - 1)) > 0;
-                }
-                if (!right) {
-                    throw outOfOrder();
-                }
-                before = key(block, block.count() - 1);
-            }
-            if (index.compare(last, before) != 0) {
-                throw outOfOrder();
-            }
-        }
-
-        private BadHintException outOfOrder() throws BadHintException {
-            try (HintReader reader = opener.open()) {
-                return reader.bad(
-                        "its keys are out of order or do not match its index, near offset " + index.offset(fence));
-            }
-        }
-
-        private byte[] key(HintBlock block, int i) {
-            cursor.set(block.bytes(), block.places()[i]);
-            return cursor.key();
-        }
-
-        private HintBlock load() throws BadHintException {
-            HintBlock block = read(run, fence);
-            held = block.isLong() ? null : block;
-            return block;
-        }
-
-        private HintBlock block() throws BadHintException {
-            return held == null ? read(run, fence) : held;
+            Pause.uninterruptibly(CLOSE_POLL_NANOS);
         }
     }
 }

@@ -9,6 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.engine.io.SimulatedDirectory;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.ref.Reference;
+import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -64,11 +67,11 @@ class SortedHintTest {
         }
     }
 
-    private SortedHint open(boolean keepOpen) throws BadHintException {
-        return Objects.requireNonNull(SortedHint.open(() -> HintEntry.open(directory), keepOpen));
+    private SortedHint open() throws BadHintException {
+        return Objects.requireNonNull(SortedHint.open(HintEntry.open(directory), directory));
     }
 
-    private void assertShows(NavigableMap<byte[], Long> expected, SortedHint.Walk walk, HintCursor first)
+    private void assertShows(NavigableMap<byte[], Long> expected, HintIterator walk, HintCursor first)
             throws BadHintException {
         HintCursor entry = first;
         Iterator<byte[]> some = expected.keySet().iterator();
@@ -104,23 +107,47 @@ class SortedHintTest {
         assertReadFromAnyKeyOn(this::anyLongKey);
     }
 
+    /** The abbreviations of the fences are equal within each of the two key spaces. */
+    @Test
+    void seekWorksForCompositeKeys() throws Exception {
+        assertReadFromAnyKeyOn(
+                () -> ((random.nextBoolean() ? "orders/by-id/" : "customers/by-name/") + random.nextInt(20_000))
+                        .getBytes(StandardCharsets.US_ASCII));
+    }
+
+    @Test
+    void seekWorksWithoutMemoryForOutlines() throws Exception {
+        for (int i = 1; i <= 5000; i++) {
+            keys.put(ByteBuffer.allocate(250).putInt(i).array(), (long) i);
+        }
+        write();
+        SimulatedDirectory noMemory = new SimulatedDirectory();
+        noMemory.close();
+        assertThrows(UncheckedIOException.class, () -> noMemory.allocate(1));
+        for (SimulatedDirectory memory : List.of(directory, noMemory)) {
+            try (SortedHint hint = SortedHint.open(HintEntry.open(directory), memory)) {
+                HintIterator walk = hint.iterator(0);
+                assertShows(keys, walk, walk.seek(new byte[0], null, false));
+            }
+        }
+        assertEquals(List.of(), directory.leaks());
+    }
+
     private void assertReadFromAnyKeyOn(Supplier<byte[]> anyKey) throws Exception {
         for (int i = 1; i <= 5000; i++) {
             keys.put(anyKey.get(), (long) i);
         }
         write();
-        for (boolean keepOpen : new boolean[] {true, false}) {
-            try (SortedHint hint = open(keepOpen)) {
-                assertEquals(1, hint.runs());
-                hint.verify();
-                SortedHint.Walk walk = hint.walk(0);
-                for (int i = 0; i < 100; i++) {
-                    byte[] bound = i == 0 ? new byte[0] : anyKey.get();
-                    assertShows(keys.tailMap(bound, true), walk, walk.seek(bound, null, false));
-                    assertShows(keys.headMap(bound, false).descendingMap(), walk, walk.seek(new byte[0], bound, true));
-                }
-                assertShows(keys.descendingMap(), walk, walk.seek(new byte[0], null, true));
+        try (SortedHint hint = open()) {
+            assertEquals(1, hint.runs());
+            hint.verify();
+            HintIterator walk = hint.iterator(0);
+            for (int i = 0; i < 100; i++) {
+                byte[] bound = i == 0 ? new byte[0] : anyKey.get();
+                assertShows(keys.tailMap(bound, true), walk, walk.seek(bound, null, false));
+                assertShows(keys.headMap(bound, false).descendingMap(), walk, walk.seek(new byte[0], bound, true));
             }
+            assertShows(keys.descendingMap(), walk, walk.seek(new byte[0], null, true));
         }
         assertEquals(List.of(), directory.leaks());
     }
@@ -128,20 +155,22 @@ class SortedHintTest {
     /** Merging many runs keeps one iterator open per run. */
     @Test
     void iteratorDoesNotRetainLongKeys() throws Exception {
+        Field longSlice = HintIterator.class.getDeclaredField("longSlice");
+        longSlice.setAccessible(true);
         for (int i = 1; i <= 20; i++) {
             byte[] key = new byte[60_000];
             key[key.length - 1] = (byte) i;
             keys.put(key, (long) i);
         }
         write();
-        try (SortedHint hint = open(true)) {
-            SortedHint.Walk walk = hint.walk(0);
+        try (SortedHint hint = open()) {
+            HintIterator walk = hint.iterator(0);
             HintCursor entry = walk.seek(new byte[0], null, false);
             for (byte[] key : keys.keySet()) {
                 int from = Objects.requireNonNull(entry).keyPosition();
-                assertFalse(walk.holdsBlock());
-                LargeBlockCache.evict(hint);
-                assertArrayEquals(key, Arrays.copyOfRange(walk.bytes(), from, from + key.length));
+                assertFalse(walk.holdsSlice());
+                ((Reference<?>) longSlice.get(walk)).clear(); // as the collector does when the heap is full
+                assertArrayEquals(key, Arrays.copyOfRange(walk.bytes().array(), from, from + key.length));
                 entry = walk.next();
             }
         }
@@ -185,11 +214,11 @@ class SortedHintTest {
     void olderIndexWithFullKeysIsReadable() throws Exception {
         byte[] golden = Files.readAllBytes(Path.of("hints/golden-v3-long-keys.hint"));
         directory.damage(HintFile.name(HintEntry.SEGMENT), golden);
-        try (SortedHint hint = open(true)) {
+        try (SortedHint hint = open()) {
             hint.verify();
             for (int i = 0; i < 200; i++) {
                 byte[] key = ("k".repeat(300) + String.format("%03d", i)).getBytes(StandardCharsets.US_ASCII);
-                HintCursor found = hint.walk(0).seek(key, null, false);
+                HintCursor found = hint.iterator(0).seek(key, null, false);
                 assertArrayEquals(key, Objects.requireNonNull(found).key());
             }
         }
@@ -204,11 +233,11 @@ class SortedHintTest {
             keys.put(key, (long) i);
         }
         write();
-        try (SortedHint hint = open(true)) {
+        try (SortedHint hint = open()) {
             assertEquals(2, hint.runs());
             TreeMap<byte[], Long> seen = new TreeMap<>(Arrays::compareUnsigned);
             for (int run = 0; run < 2; run++) {
-                SortedHint.Walk walk = hint.walk(run);
+                HintIterator walk = hint.iterator(run);
                 byte[] last = new byte[0];
                 for (HintCursor entry = walk.seek(last, null, false); entry != null; entry = walk.next()) {
                     assertTrue(Arrays.compareUnsigned(last, entry.key()) < 0);
@@ -224,8 +253,8 @@ class SortedHintTest {
     void iteratingAClosedHintThrows() throws Exception {
         keys.put(new byte[] {1}, 1L);
         write();
-        SortedHint hint = open(true);
-        SortedHint.Walk walk = hint.walk(0);
+        SortedHint hint = open();
+        HintIterator walk = hint.iterator(0);
         hint.close();
         assertThrows(BadHintException.class, () -> walk.seek(new byte[0], null, false));
     }
@@ -233,7 +262,7 @@ class SortedHintTest {
     @Test
     void version1HintIsNotSorted() throws Exception {
         directory.damage(HintFile.name(7), Files.readAllBytes(Path.of("hints/golden-v1.hint")));
-        assertNull(SortedHint.open(() -> HintReader.openStandalone(directory, HintFile.name(7)), true));
+        assertNull(SortedHint.open(HintReader.openStandalone(directory, HintFile.name(7)), directory));
         assertEquals(List.of(), directory.leaks());
     }
 }

@@ -1,0 +1,19 @@
+package io.stave.engine.read;
+
+import io.stave.engine.format.hint.HintIterator;
+import io.stave.engine.io.Mapping;
+import java.nio.ByteBuffer;
+
+/**
+ * Applies {@link ColdReads} to mapped files other than segments. It keeps its own statistics, since hints are often
+ * cached when records are not. Thread-safe.
+ */
+public final class ColdFileReader implements HintIterator.ColdReader {
+
+    private final ColdReads cold = new ColdReads();
+
+    @Override
+    public boolean read(Mapping mapping, ByteBuffer target, int offset) {
+        return cold.isCold(mapping, offset, target.remaining()) && cold.read(mapping, target, offset);
+    }
+}

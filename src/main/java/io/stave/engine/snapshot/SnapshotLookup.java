@@ -1,0 +1,103 @@
+package io.stave.engine.snapshot;
+
+import io.stave.CorruptionException;
+import io.stave.Entry;
+import io.stave.Range;
+import io.stave.StoreIOException;
+import io.stave.engine.common.KeyBytes;
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.io.FileErrors;
+import io.stave.engine.keydir.Location;
+import io.stave.engine.range.StoreRange;
+import io.stave.engine.segments.Segment;
+import java.io.IOException;
+import java.lang.ref.Reference;
+import java.util.Arrays;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One point read of a snapshot. The keydir or the undo log has the record's location, unless a merge moved it and the
+ * key then changed. In that case the segments that can hold its sequence are searched.
+ */
+final class SnapshotLookup {
+
+    private final SnapshotHandle handle;
+    private final OpenSnapshot snapshot;
+    private final Snapshots snapshots;
+    private final VisibilityCheck visibility;
+    private final byte[] key;
+
+    SnapshotLookup(SnapshotHandle handle, Snapshots snapshots, byte[] key) {
+        this.handle = handle;
+        this.snapshot = handle.snapshot();
+        this.snapshots = snapshots;
+        this.visibility = snapshots.visibility(snapshot);
+        this.key = key;
+    }
+
+    @Nullable
+    Entry entry() {
+        return read(visibility.locate(KeyBytes.of(key)), snapshot::entry, Range::entries);
+    }
+
+    boolean exists() {
+        VisibilityCheck.Found found = visibility.locate(KeyBytes.of(key));
+        return (found == VisibilityCheck.Found.IN_SNAPSHOT && (visibility.location().flags & Location.EXPIRY) == 0)
+                || read(found, RecordCursor::key, Range::keys) != null;
+    }
+
+    private <T> @Nullable T read(
+            VisibilityCheck.Found found, Function<RecordCursor, T> convert, Function<Range, Range.Cursor<T>> scan) {
+        Location at = visibility.location();
+        if (found == VisibilityCheck.Found.NOWHERE) {
+            return null;
+        }
+        if (found == VisibilityCheck.Found.BY_SEQUENCE) {
+            return search(SnapshotUndoLog.sequence(at), scan);
+        }
+        try {
+            RecordCursor record = found == VisibilityCheck.Found.IN_SNAPSHOT
+                    ? snapshot.read(at.segment, at.offset, at.length)
+                    : readCopy(at);
+            if (record != null) {
+                return isVisible(record) ? convert.apply(record) : null;
+            }
+        } catch (CorruptionException e) {
+            throw snapshots.corruption(e);
+        } catch (IOException e) {
+            snapshot.ensureOpen(); // it may have been closed concurrently
+            throw new StoreIOException("reading from a snapshot failed: " + FileErrors.describe(e), e);
+        } finally {
+            Reference.reachabilityFence(handle);
+        }
+        return search(SnapshotKeys.ANY_SEQUENCE, scan);
+    }
+
+    /** Returns null if the copy is gone or damaged. The snapshot still has the original. */
+    private @Nullable RecordCursor readCopy(Location at) {
+        Segment segment = visibility.segment();
+        try {
+            return segment == null ? null : snapshots.reads().points().record(segment, at.offset, at.length);
+        } catch (CorruptionException e) {
+            CorruptionException unused = snapshots.corruption(e);
+            return null;
+        }
+    }
+
+    /** The keys are compared because another key may have the same fingerprint. */
+    private boolean isVisible(RecordCursor record) {
+        int keyAt = record.keyPosition();
+        return record.sequence() <= snapshot.point().sequence()
+                && !snapshot.point().hasExpired(record.expiry())
+                && Arrays.equals(record.buffer().array(), keyAt, keyAt + record.keyLength(), key, 0, key.length);
+    }
+
+    private <T> @Nullable T search(long sequence, Function<Range, Range.Cursor<T>> scan) {
+        byte[] successor = Arrays.copyOf(key, key.length + 1);
+        Range range = StoreRange.between(() -> new SnapshotKeys(handle, snapshots, sequence), key, successor);
+        try (Range.Cursor<T> found = scan.apply(range)) {
+            return found.hasNext() ? found.next() : null;
+        }
+    }
+}
