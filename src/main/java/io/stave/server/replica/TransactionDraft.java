@@ -125,7 +125,10 @@ public final class TransactionDraft extends ApplyBatch implements Procedure.Data
         return changes.size() + afterwards.size();
     }
 
-    /** {@return the number of commands that set an expiry, including discarded ones} */
+    /** {@return the number of writing commands so far} */
+public int commands() { return changes.size(); }
+
+/** {@return the number of commands that set an expiry, including discarded ones} */
     public int expiries() {
         return expiries;
     }

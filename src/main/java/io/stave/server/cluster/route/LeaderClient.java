@@ -247,7 +247,7 @@ public final class LeaderClient {
     }
 
     /** Restarts the TTLs of a write that was sent at a time of {@link NodeHost#nanos}, and whose reply was delayed. */
-    private CompletableFuture<Attempt<Outcome>> renew(
+    CompletableFuture<Attempt<Outcome>> renew(
             ServiceTransaction transaction, Attempt<Outcome> late, long sent) {
         Renewal renewal = late instanceof Attempt.Done<Outcome> done ? Renewal.of(transaction, done.value()) : null;
         if (renewal == null) {
@@ -275,7 +275,7 @@ public final class LeaderClient {
         });
     }
 
-    private static ServiceException notRenewed() {
+    static ServiceException notRenewed() {
         return Proposal.mayHaveExpired("its reply was delayed");
     }
 
@@ -340,7 +340,9 @@ public final class LeaderClient {
         }
     }
 
-    /** Tracks whether the group is reachable. */
+    NodeHost machine() { return machine; }
+
+/** Tracks whether the group is reachable. */
     GroupReachability contact() {
         return contact;
     }

@@ -1,5 +1,6 @@
 package io.stave.server.cluster.route;
 
+import io.stave.server.replica.procedures.CallResult;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.Stats;
 import io.stave.StaveException;
@@ -97,7 +98,7 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
         this.toLeader = new LeaderClient(client, context.node(), () -> trusted().leader(), service);
         this.supervisor = new MemberSupervisor(context, starter, toLeader::execute, disconnect);
         this.expiries = new ExpirySync(context, toLeader::execute);
-        this.calls = new ProcedureClient(client, () -> member().leader());
+        this.calls = new ProcedureClient(client, toLeader, () -> member().leader());
         refreshMembership();
     }
 
@@ -278,7 +279,7 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
     }
 
     @Override
-    public CompletableFuture<List<byte[]>> call(List<Procedure.Call> wanted, Deadline deadline) {
+    public CompletableFuture<CallResult> call(List<Procedure.Call> wanted, Deadline deadline) {
         return Retry.until(
                 deadline,
                 () -> {

@@ -1,5 +1,13 @@
 package io.stave.server.cluster.route;
 
+import io.stave.server.replica.procedures.CallResult;
+import io.stave.server.service.Command;
+import io.stave.server.service.Command.SetExpiry;
+import io.stave.server.service.Result;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
+import java.util.Map;
+import java.util.stream.Collectors;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.ByteString;
 import io.stave.server.cluster.group.GroupContext;
@@ -27,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A request is the number of calls (4 bytes) and, for each call: a read-only flag (1), its id (8), a retry flag (1),
  * the number of keys (4), each key with its length (2), and the payload with its length (4). The response is a count
- * (4), followed by each reply with its length (4).
+ * (4), followed by each reply with its length (4). Since release 0.5 the TTLs that the calls have set follow, for a {@link Renewal}: a count (4) and, for each, the key with its length (2), the encoded TTL (8) and the version (8).
  */
 final class ProcedureClient {
 
@@ -38,6 +46,7 @@ final class ProcedureClient {
     private static final Set<Reason> TRANSIENT = Set.of(Reason.OUTCOME_UNKNOWN, Reason.UNAVAILABLE, Reason.MOVED);
 
     private final ShardClient client;
+private final LeaderClient writes;
     private final Supplier<@Nullable PeerId> leads;
 
     /**
@@ -45,13 +54,14 @@ final class ProcedureClient {
      *
      * @param leads returns the current leader, as far as this node knows
      */
-    ProcedureClient(ShardClient client, Supplier<@Nullable PeerId> leads) {
+    ProcedureClient(ShardClient client, LeaderClient writes, Supplier<@Nullable PeerId> leads) {
         this.client = client;
+this.writes = writes;
         this.leads = leads;
     }
 
     /** Sends calls to the leader. After an unknown outcome they are retried only if all are read-only. */
-    CompletableFuture<List<byte[]>> call(List<Call> calls, Deadline deadline) {
+    CompletableFuture<CallResult> call(List<Call> calls, Deadline deadline) {
         byte[] request = encode(calls);
         boolean mayBeRepeated = calls.stream().allMatch(Call::onlyReads);
         return Retry.until(deadline, () -> attempt(request, mayBeRepeated), this::noLeaderError);
@@ -63,7 +73,7 @@ final class ProcedureClient {
      *
      * @param shard returns this node's current route to the shard
      */
-    static CompletableFuture<List<byte[]>> callOnce(Supplier<ShardHandle> shard, List<Call> calls, Deadline deadline) {
+    static CompletableFuture<CallResult> callOnce(Supplier<ShardHandle> shard, List<Call> calls, Deadline deadline) {
         if (calls.stream().allMatch(Call::onlyReads)) {
             return shard.get().call(calls, deadline);
         }
@@ -81,7 +91,7 @@ final class ProcedureClient {
     }
 
     /** Resends calls under their id. Errors that are expected during a leader change are retried. */
-    private static CompletableFuture<Attempt<List<byte[]>>> repeat(
+    private static CompletableFuture<Attempt<CallResult>> repeat(
             ShardHandle shard, List<Call> calls, Deadline deadline) {
         return shard.call(calls, deadline).handle((responses, failure) -> {
             if (failure == null) {
@@ -106,28 +116,32 @@ final class ProcedureClient {
                         + " can run scripts now: it must be up, connected and on this release; nothing was written");
     }
 
-    private CompletableFuture<Attempt<List<byte[]>>> attempt(byte[] request, boolean mayBeRepeated) {
+    private CompletableFuture<Attempt<CallResult>> attempt(byte[] request, boolean mayBeRepeated) {
         PeerId leader = leads.get();
         if (leader == null) {
             return CompletableFuture.completedFuture(Attempt.retry());
         }
-        // A delayed reply to a write is an error: a lock that it grants may already have expired.
+        long sent = writes.machine().nanos();
         return client.send(
                         leader.getEndpoint(),
                         ShardClient.CALL,
                         ByteString.copyFrom(request),
                         RESPONSE_TIMEOUT_MILLIS,
                         mayBeRepeated)
-                .handle((reply, failure) -> {
-                    if (failure == null) {
-                        return RemoteShard.decode(leader.getEndpoint(), reply, ProcedureClient::decodeResponses);
-                    }
-                    return mayBeRepeated
-                            ? Attempt.retry()
-                            : Attempt.failed(Proposal.unknown(String.valueOf(
-                                    ServiceException.cause(failure).getMessage())));
-                });
-    }
+                .thenApply(reply -> RemoteShard.decode(leader.getEndpoint(), reply, in -> new CallResult(decodeResponses(in), null)))
+.exceptionallyCompose(failure -> {
+ByteString late = ShardClient.lateReply(failure);
+if (late != null) { return renew(RemoteShard.decode(leader.getEndpoint(), late, ProcedureClient::decodeWithTtls), sent); }
+return CompletableFuture.completedFuture(mayBeRepeated ? Attempt.retry() : Attempt.failed(Proposal.unknown(String.valueOf(ServiceException.cause(failure).getMessage()))));
+});
+}
+
+/** Treats a delayed reply like that of a plain write: a lock that it grants may be about to expire. */
+private CompletableFuture<Attempt<CallResult>> renew(Attempt<CallResult> late, long sent) {
+CallResult.Commit ttls = late instanceof Attempt.Done<CallResult> done ? done.value().commit() : null;
+return ttls == null ? CompletableFuture.completedFuture(late)
+: writes.renew(ttls.transaction(), Attempt.done(ttls.outcome()), sent).thenApply(renewed -> renewed.map(outcome -> new CallResult(late.get().replies(), null)));
+}
 
     /** Handles a peer's request. */
     static CompletableFuture<ByteString> handle(ShardHandle shard, ByteString request) {
@@ -193,15 +207,45 @@ final class ProcedureClient {
         return calls;
     }
 
-    private static byte[] encodeResponses(List<byte[]> responses) {
+    private static byte[] encodeResponses(CallResult result) {
+List<byte[]> responses = result.replies();
         return bytes(out -> {
             out.writeInt(responses.size());
             for (byte[] response : responses) {
                 out.writeInt(response.length);
-                out.write(response);
-            }
-        });
-    }
+                out.write(response); }
+encodeTtls(result.commit(), out);
+}); }
+
+private static void encodeTtls(CallResult.@Nullable Commit commit, DataOutputStream out) throws IOException {
+if (commit == null) { out.writeInt(0); return; }
+Map<NamespacedKey, Integer> ttls = Renewal.finalTtls(commit.transaction(), commit.outcome());
+ttls.keySet().retainAll(commit.own().stream().map(Command::key).collect(Collectors.toSet()));
+out.writeInt(ttls.size());
+for (int index : ttls.values()) {
+Command command = commit.transaction().commands().get(index);
+out.writeShort(command.key().stored().length);
+out.write(command.key().stored());
+out.writeLong(Renewal.expiry(command));
+out.writeLong(commit.outcome().results().get(index).version());
+}
+}
+
+/** Decodes a response, with its TTLs as a transaction that has set just those. */
+private static CallResult decodeWithTtls(DataInputStream in) throws IOException {
+List<byte[]> replies = decodeResponses(in);
+if (in.available() == 0) {
+throw LeaderClient.notRenewed(); // An earlier release. Its receipt has the replies if no TTL was set.
+}
+List<Command> commands = new ArrayList<>();
+List<Result> results = new ArrayList<>();
+for (int left = in.readInt(); left > 0; left--) {
+NamespacedKey key = NamespacedKey.ofStored(in.readNBytes(in.readUnsignedShort()));
+commands.add(new SetExpiry(key, in.readLong(), SetExpiry.When.ALWAYS));
+results.add(Result.received(Result.Status.DONE, null, 0, in.readLong()));
+}
+return new CallResult(replies, new CallResult.Commit(new ServiceTransaction(commands, List.of(), false, null), new Outcome(true, -1, results), commands));
+}
 
     private static List<byte[]> decodeResponses(DataInputStream in) throws IOException {
         List<byte[]> responses = new ArrayList<>();

@@ -1,5 +1,6 @@
 package io.stave.server.cluster.route;
 
+import io.stave.server.replica.procedures.CallResult;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.ByteString;
@@ -71,7 +72,7 @@ public final class RemoteShard implements ShardHandle {
         this.writes = new LeaderClient(client, node, leads, null);
         this.nodes = nodes;
         this.voters = voters;
-        this.calls = new ProcedureClient(client, leads);
+        this.calls = new ProcedureClient(client, writes, leads);
     }
 
     @Override
@@ -111,7 +112,7 @@ public final class RemoteShard implements ShardHandle {
     }
 
     @Override
-    public CompletableFuture<List<byte[]>> call(List<Procedure.Call> wanted, Deadline deadline) {
+    public CompletableFuture<CallResult> call(List<Procedure.Call> wanted, Deadline deadline) {
         return calls.call(wanted, deadline);
     }
 

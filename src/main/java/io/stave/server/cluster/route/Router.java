@@ -1,5 +1,6 @@
 package io.stave.server.cluster.route;
 
+import io.stave.server.replica.procedures.CallResult;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
@@ -121,14 +122,14 @@ public final class Router {
         return retryIfMoved(deadline -> {
             ShardMap map = shards.map();
             if (!map.isSharded()) {
-                return ProcedureClient.callOnce(shards::home, calls, deadline);
+                return ProcedureClient.callOnce(shards::home, calls, deadline).thenApply(CallResult::replies);
             }
             int number = map.of(Slots.of(calls.get(0).keys()));
             int count = 1;
             while (count < calls.size() && isIn(number, map, calls.get(count).keys())) {
                 count++;
             }
-            return ProcedureClient.callOnce(() -> shards.shard(number), calls.subList(0, count), deadline);
+            return ProcedureClient.callOnce(() -> shards.shard(number), calls.subList(0, count), deadline).thenApply(CallResult::replies);
         });
     }
 

@@ -1,5 +1,6 @@
 package io.stave.server.cluster.route;
 
+import io.stave.server.replica.procedures.CallResult;
 import io.stave.server.cluster.group.GroupReachability;
 import io.stave.server.cluster.handoff.HandOffService;
 import io.stave.server.cluster.machine.NodeHost;
@@ -39,7 +40,7 @@ public interface ShardHandle {
     NodeHost machine();
 
     /** Runs procedures on the shard's leader; see {@link KeyValueService#call}. */
-    CompletableFuture<List<byte[]>> call(List<Procedure.Call> calls, Deadline deadline);
+    CompletableFuture<CallResult> call(List<Procedure.Call> calls, Deadline deadline);
 
     /** The shard's reachability, which {@link #execute} checks at {@link Consistency#ONE}. */
     GroupReachability contact();

@@ -13,7 +13,7 @@ public final class LateResponseException extends IOException {
 
     private final transient Message response;
 
-    LateResponseException(Message reply) {
+    public LateResponseException(Message reply) {
         super("the response was delayed");
         this.response = reply;
     }

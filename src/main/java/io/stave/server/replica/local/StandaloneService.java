@@ -19,6 +19,7 @@ import io.stave.server.replica.Replica;
 import io.stave.server.replica.ReplicaState;
 import io.stave.server.replica.ScanExecutor;
 import io.stave.server.replica.ShardMerger;
+import io.stave.server.replica.procedures.CallResult;
 import io.stave.server.replica.procedures.ProcedureLocks;
 import io.stave.server.replica.procedures.ProcedureRunner;
 import io.stave.server.runtime.DaemonThreads;
@@ -292,7 +293,7 @@ public final class StandaloneService implements KeyValueService {
 
     @Override
     public CompletableFuture<List<byte[]>> call(List<Procedure.Call> calls) {
-        return procedures.call(calls, shard);
+        return procedures.call(calls, shard).thenApply(CallResult::replies);
     }
 
     @Override

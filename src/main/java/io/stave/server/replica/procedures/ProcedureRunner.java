@@ -98,7 +98,7 @@ public final class ProcedureRunner implements AutoCloseable {
     }
 
     /** Runs calls on a shard, as specified by {@link io.stave.server.service.KeyValueService#call}. */
-    public CompletableFuture<List<byte[]>> call(List<Call> calls, Shard shard) {
+    public CompletableFuture<CallResult> call(List<Call> calls, Shard shard) {
         Procedure served = procedure;
         if (served == null) {
             return CompletableFuture.failedFuture(
@@ -119,7 +119,7 @@ public final class ProcedureRunner implements AutoCloseable {
         private final Procedure served;
         private final List<Call> calls;
         private final Shard shard;
-        private final CompletableFuture<List<byte[]>> done = new CompletableFuture<>();
+        private final CompletableFuture<CallResult> done = new CompletableFuture<>();
 
         /** The keys that the first call locks: initially those that it declared. */
         private final Set<NamespacedKey> keys;
@@ -139,6 +139,10 @@ public final class ProcedureRunner implements AutoCloseable {
         // The draft's counts before the first call.
         private int effectsBefore;
         private int expiriesBefore;
+private int commandsBefore;
+
+/** The end of the calls' commands in the draft if they set an expiry; otherwise 0. */
+private int commandsAfter;
 
         ClientCalls(Procedure served, List<Call> calls, Shard shard) {
             this.served = served;
@@ -169,6 +173,7 @@ public final class ProcedureRunner implements AutoCloseable {
             if (results.isEmpty() && call.id() != 0) {
                 effectsBefore = draft.effects();
                 expiriesBefore = draft.expiries();
+commandsBefore = draft.commands();
                 List<byte[]> earlier = CallReceipt.find(call.id(), draft);
                 if (earlier != null) {
                     isReplayed = results.addAll(earlier);
@@ -189,12 +194,17 @@ public final class ProcedureRunner implements AutoCloseable {
         /** Ends the run. A receipt is needed if the calls had effects, or if an earlier attempt still might. */
         void endRun(TransactionDraft draft) {
             Call first = calls.get(0);
+commandsAfter = draft.expiries() > expiriesBefore ? draft.commands() : 0;
             if (first.id() != 0 && !isReplayed && (first.isRepeated() || draft.effects() > effectsBefore)) {
                 CallReceipt.keep(first.id(), results, draft.expiries() > expiriesBefore, draft);
             }
         }
 
-        void again(@Nullable NamespacedKey changed) {
+        void complete(ServiceTransaction transaction, Outcome outcome) {
+done.complete(new CallResult(List.copyOf(results), commandsAfter == 0 ? null : new CallResult.Commit(transaction, outcome, transaction.commands().subList(commandsBefore, commandsAfter))));
+}
+
+void again(@Nullable NamespacedKey changed) {
             if (++times == MAX_ATTEMPTS) {
                 done.completeExceptionally(busy("the keys that the script reads keep changing"));
                 return;
@@ -251,7 +261,7 @@ public final class ProcedureRunner implements AutoCloseable {
                     runFollowers(draft);
                 }
             } catch (RuntimeException | OutOfMemoryError e) { // No room for a receipt.
-                completeCalls(ServiceException.refusal(e));
+                fail(ServiceException.refusal(e));
                 return;
             }
             commit(draft);
@@ -313,11 +323,11 @@ public final class ProcedureRunner implements AutoCloseable {
         private void commit(TransactionDraft draft) {
             ServiceTransaction transaction = draft.transaction();
             if (transaction.commands().isEmpty() && transaction.requirements().isEmpty()) {
-                end(draft, null);
+                complete(draft, transaction, new Outcome(true, -1, List.of()));
                 return;
             }
             if (System.nanoTime() - began > TIMEOUT_NANOS) { // The calls may have been retried long ago.
-                completeCalls(busy("this node was stalled"));
+                fail(busy("this node was stalled"));
                 return;
             }
             CompletableFuture<Outcome> applied;
@@ -332,8 +342,7 @@ public final class ProcedureRunner implements AutoCloseable {
                 } else if (failure != null && locks.size() > 1 && !isUnknown(failure)) {
                     all.forEach(running -> running.separate = true);
                     again(null);
-                } else {
-                    end(draft, failure);
+                } else if (failure != null) { fail(failure); } else { complete(draft, transaction, outcome);
                 }
             });
         }
@@ -348,25 +357,16 @@ public final class ProcedureRunner implements AutoCloseable {
             all.forEach(running -> running.again(changed));
         }
 
-        private void end(TransactionDraft draft, @Nullable Throwable failure) {
-            try {
-                if (failure == null) {
-                    draft.runAfterwards();
-                }
-            } finally {
-                completeCalls(failure);
-            }
-        }
+        private void complete(TransactionDraft draft, ServiceTransaction transaction, Outcome outcome) {
+try { draft.runAfterwards(); } finally {
+locks.forEach(Lock::end);
+all.forEach(running -> running.complete(transaction, outcome));
+}
+}
 
-        private void completeCalls(@Nullable Throwable failure) {
-            locks.forEach(Lock::end);
-            for (ClientCalls running : all) {
-                if (failure == null) {
-                    running.done.complete(List.copyOf(running.results));
-                } else {
-                    running.done.completeExceptionally(ServiceException.cause(failure));
-                }
-            }
-        }
+private void fail(Throwable failure) {
+locks.forEach(Lock::end);
+all.forEach(running -> running.done.completeExceptionally(ServiceException.cause(failure)));
+}
     }
 }

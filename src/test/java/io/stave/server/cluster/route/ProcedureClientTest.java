@@ -1,5 +1,12 @@
 package io.stave.server.cluster.route;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.BytesValue;
+import io.stave.server.cluster.wire.LateResponseException;
+import io.stave.server.replica.procedures.CallResult;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -69,8 +76,7 @@ class ProcedureClientTest extends TestNodes {
                 });
         return new String(
                 ProcedureClient.callOnce(() -> losing, List.of(call), deadline())
-                        .join()
-                        .get(0),
+                        .join().replies().get(0),
                 UTF_8);
     }
 
@@ -162,4 +168,40 @@ class ProcedureClientTest extends TestNodes {
                 Reason.OUTCOME_UNKNOWN, RemoteShard.toServiceException(failure).reason());
         assertEquals("1", new String(get(lock).bytes(), UTF_8));
     }
+
+/** Forwards a script that sets a TTL. Its reply passes through {@code inTransit} and arrives late. */
+private CompletableFuture<CallResult> lockWithLateReply(NamespacedKey lock, UnaryOperator<ByteString> inTransit) {
+ShardClient late = new ShardClient((to, request, millis, callback) -> {
+var unused = ProcedureClient.handle(home, ((BytesValue) request).getValue().substring(ShardClient.HEADER_BYTES))
+.thenApplyAsync(inTransit).thenAccept(reply -> callback.accept(null, new LateResponseException(BytesValue.of(reply))));
+}, home.client().group());
+Call takes = count(lock, new SetExpiry(lock, Command.in(60_000), SetExpiry.When.ALWAYS));
+return new ProcedureClient(late, home.leader(), () -> home.member().leader()).call(List.of(new Call(takes.keys(), takes.request(), false, lock.hashCode(), false)), deadline());
+}
+
+@Test
+void lateReplyRenewsTheTtlOfAScript() {
+NamespacedKey lock = key("renewed");
+AtomicLong written = new AtomicLong();
+CallResult result = lockWithLateReply(lock, reply -> {
+written.set(get(lock).version());
+return reply;
+}).join();
+assertEquals("1", new String(result.replies().get(0), UTF_8));
+assertEquals("1", new String(get(lock).bytes(), UTF_8));
+assertTrue(get(lock).version() > written.get());
+}
+
+@Test
+void lateReplyIsNotAcknowledgedIfTheLockHasExpiredOrTheLeaderReportsNoTtls() {
+UnaryOperator<ByteString> expires = reply -> {
+monotonicOffsetNanos += TimeUnit.SECONDS.toNanos(61);
+return reply;
+};
+UnaryOperator<ByteString> earlierRelease = reply -> reply.substring(0, 1 + 4 + 4 + 1);
+for (var inTransit : List.of(expires, earlierRelease)) {
+Throwable failure = assertThrows(CompletionException.class, lockWithLateReply(key("lost" + inTransit), inTransit)::join);
+assertEquals(LeaderClient.notRenewed().getMessage(), failure.getCause().getMessage());
+}
+}
 }
