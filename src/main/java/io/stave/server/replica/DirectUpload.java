@@ -1,5 +1,6 @@
 package io.stave.server.replica;
 
+import java.util.concurrent.Executor;
 import io.stave.Stave;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
@@ -28,6 +29,9 @@ final class DirectUpload extends ChunkedUpload {
 
     private final QuotaUsage usage;
 
+/** Runs a write to the store on the calling thread. */
+private final Executor writer;
+
     /** The chunk write in flight. */
     private CompletableFuture<@Nullable Void> writing = CompletableFuture.completedFuture(null);
 
@@ -36,11 +40,12 @@ final class DirectUpload extends ChunkedUpload {
 
     private final AtomicLong counted = new AtomicLong();
 
-    DirectUpload(NamespacedKey key, TransactionLog log, ChunkedValues longValues, Stave store, QuotaUsage usage) {
+    DirectUpload(NamespacedKey key, TransactionLog log, ChunkedValues longValues, Stave store, QuotaUsage usage, Executor writer) {
         super(key, log);
         this.longValues = longValues;
         this.store = store;
         this.usage = usage;
+this.writer = writer;
         longValues.use(id, 1);
     }
 
@@ -63,7 +68,7 @@ final class DirectUpload extends ChunkedUpload {
     }
 
     private void put(NamespacedKey record, byte[] bytes) {
-        long unusedVersion = store.put(record.stored(), bytes, ChunkedValues.NO_SYNC);
+        writer.execute(() -> { long unusedVersion = store.put(record.stored(), bytes, ChunkedValues.NO_SYNC); });
     }
 
     private void arrive(byte @Nullable [] before, byte[] piece) {
@@ -103,7 +108,7 @@ final class DirectUpload extends ChunkedUpload {
             var unused = writing.whenComplete((done, failure) -> {
                 var unusedCleanup = longValues.work(() -> {
                     if (counted.get() > 0 && !named) {
-                        ChunkedValues.delete(store, id, chunks);
+                        writer.execute(() -> ChunkedValues.delete(store, id, chunks));
                     }
                     stopCounting();
                     return null;

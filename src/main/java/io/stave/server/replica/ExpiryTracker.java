@@ -1,5 +1,7 @@
 package io.stave.server.replica;
 
+import io.stave.Snapshot;
+import io.stave.engine.io.ExpiryCursor;
 import io.stave.CorruptionException;
 import io.stave.Entry;
 import io.stave.Range;
@@ -21,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects when a replica's keys expire, for keyspace notifications, since the store reports no such events. It scans
- * the store once and then follows every write. If there are too many keys, it stops tracking those that expire last and
+ * the keys once, without their values, and then follows every write. If there are too many keys, it stops tracking those that expire last and
  * rescans when there is room.
  *
  * <p>One thread scans and reports expired keys; the apply thread reports writes.
@@ -121,24 +123,24 @@ final class ExpiryTracker {
     private static byte @Nullable [] read(Stave store, byte[] start, List<Expiry> found) {
         long count = 0;
         long length = 0;
-        try (Range.Cursor<Entry> entries = store.range(start, END).entries()) {
+        try (Snapshot snapshot = store.snapshot(); Range.Cursor<byte[]> keys = snapshot.range(start, END).keys()) {
             while (true) {
                 try {
-                    if (!entries.hasNext()) {
+                    if (!keys.hasNext()) {
                         return null;
                     }
-                    Entry entry = entries.next();
+                    byte[] stored = keys.next();
                     if (count++ == SCAN_BATCH_KEYS || length > SCAN_BATCH_BYTES) {
-                        return entry.key();
+                        return stored;
                     }
-                    length += entry.key().length + entry.value().length;
-                    NamespacedKey key = NamespacedKey.ofStored(entry.key());
-                    Instant expiry = entry.expiry();
-                    if (expiry != null && !key.isInternal()) {
-                        found.add(new Expiry(key, expiry.toEpochMilli()));
+                    length += stored.length;
+NamespacedKey key = NamespacedKey.ofStored(stored);
+long expiry = ((ExpiryCursor) keys).expiry();
+if (expiry != Value.NEVER && !key.isInternal()) {
+found.add(new Expiry(key, expiry));
                     }
                 } catch (CorruptionException e) {
-                    var unused = entries.skipDamage();
+                    var unused = keys.skipDamage();
                 }
             }
         }

@@ -21,7 +21,7 @@ final class LocalApplyBatch extends ApplyBatch {
     private static final long MAX_LOCAL_WRITE_BYTES =
             Math.min(ApplyBatch.MAX_WRITE_BYTES, HeapBudget.TRANSACTION_WRITES.bytes());
 
-    private final long first;
+    private long first;
 
     /**
      * Creates a batch.
@@ -33,7 +33,10 @@ final class LocalApplyBatch extends ApplyBatch {
         this.first = first;
     }
 
-    @Override
+    /** Renumbers the writes for another attempt to commit them. */
+void startAt(long version) { first = version; }
+
+@Override
     void onWrite(Write write) {
         if (usage.isLimited()) {
             usage.add(write, this);

@@ -268,7 +268,7 @@ abstract class ReplicaReads {
                 .ahead(state().behind()));
     }
 
-    private <T> T read(Slots wanted, Supplier<T> read) {
+    final <T> T read(Slots wanted, Supplier<T> read) {
         return read(() -> {
             require(slots().equals(wanted));
             T found = read.get();
@@ -277,14 +277,8 @@ abstract class ReplicaReads {
         });
     }
 
-    /** Counts keys like {@link KeyValueService#count}, if the replica owns the expected slots. */
-    public long count(Slots wanted, Namespace namespace) {
-        return read(
-                wanted,
-                () -> wanted.equals(cleaned)
-                        ? KeyScans.count(store(), namespace)
-                        : KeyScans.countOneByOne(store(), wanted, namespace));
-    }
+    /** Whether the store is known to hold no keys outside these slots. */
+final boolean holdsOnly(Slots wanted) { return wanted.equals(cleaned); }
 
     /** Lists namespaces like {@link KeyValueService#namespaces}, if the replica owns the expected slots. */
     public List<Namespace> namespaces(Slots wanted) {

@@ -1,5 +1,6 @@
 package io.stave.server.replica;
 
+import org.jspecify.annotations.Nullable;
 import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.Change;
@@ -43,7 +44,7 @@ import java.util.Objects;
  */
 public record ReplicaState(long index, long time, Slots slots, long epoch, long behind, long followed) {
 
-    /** The record of the applied position: format (1), index of the last entry (8), its time (8). */
+    /** The record of the applied position: format (1), index of the last entry (8), its time (8), and optionally a {@link StoredUsage}. That depends on the node's quotas, and this is the only record that digests ignore. A release that does not maintain the usage drops it with its first write. */
     static final NamespacedKey APPLIED =
             NamespacedKey.internal(NamespacedKey.SERVICE, "applied".getBytes(StandardCharsets.US_ASCII));
 
@@ -83,13 +84,18 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
     }
 
     /** Encodes the {@link #APPLIED} record. */
-    byte[] applied() {
-        return ByteBuffer.allocate(APPLIED_LENGTH)
-                .put(FORMAT)
-                .putLong(index)
-                .putLong(time)
-                .array();
-    }
+    byte[] applied() { return applied(null); }
+
+byte[] applied(@Nullable StoredUsage usage) {
+byte[] trailer = usage == null ? new byte[0] : usage.encode();
+return ByteBuffer.allocate(APPLIED_LENGTH + trailer.length).put(FORMAT).putLong(index).putLong(time).put(trailer).array();
+}
+
+/** {@return the usage in a store's {@link #APPLIED} record, or null} */
+static @Nullable StoredUsage usage(Stave store) {
+byte[] applied = store.get(APPLIED.stored());
+return applied == null ? null : StoredUsage.decode(ByteBuffer.wrap(applied).position(APPLIED_LENGTH));
+}
 
     /** Returns this state at a later entry. */
     ReplicaState at(long next, long now) {
@@ -205,7 +211,7 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
         // Without the epoch its first leader would raise the versions again, to those of the next recovery.
         put(RaiseVersions.KEY, child.epoch(), child, changes);
         put(ExpiryTimeBase.BEHIND, child.behind(), child, changes);
-        changes.put(APPLIED.stored(), NONE.at(child.index(), child.time()).applied());
+        changes.put(APPLIED.stored(), NONE.at(child.index(), child.time()).applied(usage(store)));
         BatchResult unused = store.apply(changes);
         store.sync();
     }

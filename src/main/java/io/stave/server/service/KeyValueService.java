@@ -189,7 +189,10 @@ public interface KeyValueService extends AutoCloseable {
     /** Counts the keys of a namespace. */
     CompletableFuture<Long> count(Namespace namespace, Consistency consistency);
 
-    /** Lists the namespaces that have keys. */
+    /** Counts the keys of a namespace without a quorum or a full scan. The result may be outdated for a large one. */
+CompletableFuture<Long> estimateCount(Namespace namespace);
+
+/** Lists the namespaces that have keys. */
     CompletableFuture<List<Namespace>> namespaces();
 
     /** Deletes all keys that a namespace holds at the time of the call. */

@@ -384,7 +384,7 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
     @Override
     public <T> CompletableFuture<T> ask(ShardQuery<T> query, Consistency consistency, Deadline deadline) {
         Executor on =
-                query.isFullScan() ? context.node().scans() : context.node().workers();
+                query.isFullScan() && !(query instanceof ShardQuery.Estimate) ? context.node().scans() : context.node().workers();
         return source(consistency, deadline).thenCompose(replica -> query.executeAsync(replica, on));
     }
 

@@ -48,9 +48,8 @@ final class RedisInfo {
                 || wanted.contains("default")
                 || wanted.contains("everything");
         Namespace namespace = client.namespace();
-        // Use the local replica, so that INFO still works when peers are unreachable.
-        CompletableFuture<Long> keys = client.mayRead()
-                ? client.service().count(namespace, Consistency.ONE)
+        
+        CompletableFuture<Long> keys = client.mayRead() && (all || wanted.contains("keyspace")) ? client.service().estimateCount(namespace)
                 : CompletableFuture.completedFuture(0L);
         client.await(keys, (count, out) -> {
             StringBuilder text = new StringBuilder();

@@ -178,7 +178,7 @@ class StandaloneServiceTest {
         service.collect();
         assertTrue(run(new Get(KEY)).done(), "the read is queued after the chunk deletes");
         assertEquals(Reason.UNAVAILABLE, reason(service.open(value).read(0, 1)));
-        assertEquals(2, service.stats().keys(), "only the key and the service's own record should remain");
+        assertEquals(3, service.stats().keys(), "only the key, the format marker and the quota usage should remain");
     }
 
     @Test
