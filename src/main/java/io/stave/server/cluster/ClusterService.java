@@ -368,9 +368,11 @@ public final class ClusterService implements KeyValueService {
     }
 
     @Override
-public CompletableFuture<Long> estimateCount(Namespace namespace) { return router.sum(slots -> new ShardQuery.Estimate(slots, namespace), Consistency.ONE); }
+    public CompletableFuture<Long> estimateCount(Namespace namespace) {
+        return router.sum(slots -> new ShardQuery.Estimate(slots, namespace), Consistency.ONE);
+    }
 
-@Override
+    @Override
     public CompletableFuture<List<Namespace>> namespaces() {
         return router.namespaces();
     }

@@ -1,11 +1,11 @@
 package io.stave.server.replica;
 
-import io.stave.server.service.Slots;
 import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.Stave;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.Slots;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executor;
@@ -25,7 +25,7 @@ public abstract class AbstractReplica extends ReplicaReads implements AutoClosea
 
     final QuotaUsage usage;
     private final BatchEncoder encoder;
-private final KeyCounts counts;
+    private final KeyCounts counts;
 
     /** Tracks upcoming expiries; null while there is no listener. */
     private final AtomicReference<@Nullable ExpiryTracker> expiries = new AtomicReference<>();
@@ -34,18 +34,18 @@ private final KeyCounts counts;
         super(log, workers);
         this.usage = new QuotaUsage(quotas);
         this.encoder = encoder;
-this.counts = new KeyCounts(usage);
+        this.counts = new KeyCounts(usage);
     }
 
     /** {@return the quota usage that matches the data of a store, or null if there is none} */
-abstract @Nullable StoredUsage storedUsage(Stave opened);
+    abstract @Nullable StoredUsage storedUsage(Stave opened);
 
-/** Resets derived state after a store has been opened. Closes the store if that fails. */
+    /** Resets derived state after a store has been opened. Closes the store if that fails. */
     final Stave attach(Stave opened) {
         try {
             opened();
             forgetExpiries();
-counts.clear();
+            counts.clear();
             if (usage.isLimited()) {
                 usage.load(opened, slots(), storedUsage(opened));
             }
@@ -89,8 +89,8 @@ counts.clear();
                 addition.accept(batch);
                 records = batch.count();
                 Runnable updateCounts = counts.prepare(store(), done);
-BatchResult result = store().apply(batch);
-updateCounts.run();
+                BatchResult result = store().apply(batch);
+                updateCounts.run();
                 ExpiryTracker watched = expiries.get();
                 if (watched != null) {
                     watched.written(done.writes());
@@ -119,16 +119,16 @@ updateCounts.run();
     }
 
     /** Counts keys like {@link KeyValueService#count}, if the replica owns the expected slots. */
-public final long count(Slots wanted, Namespace namespace) {
-return read(wanted, () -> counts.count(new KeyCounts.Scope(store(), wanted, namespace), holdsOnly(wanted)));
-}
+    public final long count(Slots wanted, Namespace namespace) {
+        return read(wanted, () -> counts.count(new KeyCounts.Scope(store(), wanted, namespace), holdsOnly(wanted)));
+    }
 
-/** Implements {@link KeyValueService#estimateCount}, if the replica owns the expected slots. */
-public final long estimateCount(Slots wanted, Namespace namespace) {
-return read(wanted, () -> counts.estimate(new KeyCounts.Scope(store(), wanted, namespace), holdsOnly(wanted)));
-}
+    /** Implements {@link KeyValueService#estimateCount}, if the replica owns the expected slots. */
+    public final long estimateCount(Slots wanted, Namespace namespace) {
+        return read(wanted, () -> counts.estimate(new KeyCounts.Scope(store(), wanted, namespace), holdsOnly(wanted)));
+    }
 
-/** Releases the quota of expired keys. Call once per second; it may take a while. */
+    /** Releases the quota of expired keys. Call once per second; it may take a while. */
     public void recount() {
         usage.recount(store(), slots());
     }

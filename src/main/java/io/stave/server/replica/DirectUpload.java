@@ -1,11 +1,11 @@
 package io.stave.server.replica;
 
-import java.util.concurrent.Executor;
 import io.stave.Stave;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.Value;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -29,8 +29,8 @@ final class DirectUpload extends ChunkedUpload {
 
     private final QuotaUsage usage;
 
-/** Runs a write to the store on the calling thread. */
-private final Executor writer;
+    /** Runs a write to the store on the calling thread. */
+    private final Executor writer;
 
     /** The chunk write in flight. */
     private CompletableFuture<@Nullable Void> writing = CompletableFuture.completedFuture(null);
@@ -40,12 +40,18 @@ private final Executor writer;
 
     private final AtomicLong counted = new AtomicLong();
 
-    DirectUpload(NamespacedKey key, TransactionLog log, ChunkedValues longValues, Stave store, QuotaUsage usage, Executor writer) {
+    DirectUpload(
+            NamespacedKey key,
+            TransactionLog log,
+            ChunkedValues longValues,
+            Stave store,
+            QuotaUsage usage,
+            Executor writer) {
         super(key, log);
         this.longValues = longValues;
         this.store = store;
         this.usage = usage;
-this.writer = writer;
+        this.writer = writer;
         longValues.use(id, 1);
     }
 
@@ -68,7 +74,9 @@ this.writer = writer;
     }
 
     private void put(NamespacedKey record, byte[] bytes) {
-        writer.execute(() -> { long unusedVersion = store.put(record.stored(), bytes, ChunkedValues.NO_SYNC); });
+        writer.execute(() -> {
+            long unusedVersion = store.put(record.stored(), bytes, ChunkedValues.NO_SYNC);
+        });
     }
 
     private void arrive(byte @Nullable [] before, byte[] piece) {

@@ -1,15 +1,13 @@
 package io.stave.server.replica;
 
-import io.stave.Snapshot;
-import io.stave.engine.io.ExpiryCursor;
 import io.stave.CorruptionException;
-import io.stave.Entry;
 import io.stave.Range;
+import io.stave.Snapshot;
 import io.stave.Stave;
+import io.stave.engine.io.ExpiryCursor;
 import io.stave.server.service.KeyState.Write;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Value;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -23,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects when a replica's keys expire, for keyspace notifications, since the store reports no such events. It scans
- * the keys once, without their values, and then follows every write. If there are too many keys, it stops tracking those that expire last and
- * rescans when there is room.
+ * the keys once, without their values, and then follows every write. If there are too many keys, it stops tracking
+ * those that expire last and rescans when there is room.
  *
  * <p>One thread scans and reports expired keys; the apply thread reports writes.
  */
@@ -123,7 +121,8 @@ final class ExpiryTracker {
     private static byte @Nullable [] read(Stave store, byte[] start, List<Expiry> found) {
         long count = 0;
         long length = 0;
-        try (Snapshot snapshot = store.snapshot(); Range.Cursor<byte[]> keys = snapshot.range(start, END).keys()) {
+        try (Snapshot snapshot = store.snapshot();
+                Range.Cursor<byte[]> keys = snapshot.range(start, END).keys()) {
             while (true) {
                 try {
                     if (!keys.hasNext()) {
@@ -134,10 +133,10 @@ final class ExpiryTracker {
                         return stored;
                     }
                     length += stored.length;
-NamespacedKey key = NamespacedKey.ofStored(stored);
-long expiry = ((ExpiryCursor) keys).expiry();
-if (expiry != Value.NEVER && !key.isInternal()) {
-found.add(new Expiry(key, expiry));
+                    NamespacedKey key = NamespacedKey.ofStored(stored);
+                    long expiry = ((ExpiryCursor) keys).expiry();
+                    if (expiry != Value.NEVER && !key.isInternal()) {
+                        found.add(new Expiry(key, expiry));
                     }
                 } catch (CorruptionException e) {
                     var unused = keys.skipDamage();

@@ -22,6 +22,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+
 /**
  * Counts the keys of a replica's namespaces without a scan per request. A small namespace is counted directly, and one
  * that holds nearly all keys by subtraction. For any other, an exact count starts a {@link KeyTally}, which costs the
@@ -29,153 +30,176 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 final class KeyCounts {
 
-/** The maximum number of keys in a range that is scanned for every count, and for every estimate. */
-static final int COUNT_SCAN_KEYS = 10_000;
+    /** The maximum number of keys in a range that is scanned for every count, and for every estimate. */
+    static final int COUNT_SCAN_KEYS = 10_000;
 
-static final int ESTIMATE_SCAN_KEYS = 1_000;
+    static final int ESTIMATE_SCAN_KEYS = 1_000;
 
-/** An estimate is kept this many times as long as its scan took. */
-private static final int REFRESH_FACTOR = 50;
+    /** An estimate is kept this many times as long as its scan took. */
+    private static final int REFRESH_FACTOR = 50;
 
-/** One thread for all replicas, which exits when idle. */
-private static final Executor BACKGROUND = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), DaemonThreads.named("stave-count"));
+    /** One thread for all replicas, which exits when idle. */
+    private static final Executor BACKGROUND = new ThreadPoolExecutor(
+            0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), DaemonThreads.named("stave-count"));
 
-/** The keys to count. */
-record Scope(Stave store, Slots slots, Namespace namespace) {
-long scan(long limit) { return KeyScans.count(store.prefix(namespace.prefix()), slots, limit); }
-}
+    /** The keys to count. */
+    record Scope(Stave store, Slots slots, Namespace namespace) {
+        long scan(long limit) {
+            return KeyScans.count(store.prefix(namespace.prefix()), slots, limit);
+        }
+    }
 
-private static final class Estimate {
-private final AtomicBoolean refreshing = new AtomicBoolean();
-private volatile long keys = ESTIMATE_SCAN_KEYS;
-private volatile long dueNanos = System.nanoTime();
-}
+    private static final class Estimate {
+        private final AtomicBoolean refreshing = new AtomicBoolean();
+        private volatile long keys = ESTIMATE_SCAN_KEYS;
+        private volatile long dueNanos = System.nanoTime();
+    }
 
-private final Object commitLock;
-private final Object scanLock = new Object();
-private final Map<Scope, KeyTally> tallies = new ConcurrentHashMap<>();
-private final Map<Namespace, Estimate> estimates = new ConcurrentHashMap<>();
+    private final Object commitLock;
+    private final Object scanLock = new Object();
+    private final Map<Scope, KeyTally> tallies = new ConcurrentHashMap<>();
+    private final Map<Namespace, Estimate> estimates = new ConcurrentHashMap<>();
 
-KeyCounts(Object commitLock) { this.commitLock = commitLock; }
+    KeyCounts(Object commitLock) {
+        this.commitLock = commitLock;
+    }
 
-/** Forgets the tallies of a store that was replaced. */
-void clear() { tallies.clear(); }
+    /** Forgets the tallies of a store that was replaced. */
+    void clear() {
+        tallies.clear();
+    }
 
-/**
- * Returns a count that reflects all committed writes.
- *
- * @param clean whether the store holds no keys of other slots
- */
-long count(Scope scope, boolean clean) {
-long keys = tallied(scope);
-if (keys > COUNT_SCAN_KEYS) { return keys; }
-boolean subtracts = clean && scope.namespace.equals(Namespace.DEFAULT) && scope.store.stats().keys() > COUNT_SCAN_KEYS;
-keys = subtracts ? KeyScans.countBySubtraction(scope.store, scope.namespace, COUNT_SCAN_KEYS) : -1;
-keys = keys < 0 ? scope.scan(COUNT_SCAN_KEYS) : keys;
-if (keys >= 0) { return keys; }
-synchronized (scanLock) {
-keys = tallied(scope);
-return keys < 0 ? startTally(scope) : keys;
-}
-}
+    /**
+     * Returns a count that reflects all committed writes.
+     *
+     * @param clean whether the store holds no keys of other slots
+     */
+    long count(Scope scope, boolean clean) {
+        long keys = tallied(scope);
+        if (keys > COUNT_SCAN_KEYS) {
+            return keys;
+        }
+        boolean subtracts = clean
+                && scope.namespace.equals(Namespace.DEFAULT)
+                && scope.store.stats().keys() > COUNT_SCAN_KEYS;
+        keys = subtracts ? KeyScans.countBySubtraction(scope.store, scope.namespace, COUNT_SCAN_KEYS) : -1;
+        keys = keys < 0 ? scope.scan(COUNT_SCAN_KEYS) : keys;
+        if (keys >= 0) {
+            return keys;
+        }
+        synchronized (scanLock) {
+            keys = tallied(scope);
+            return keys < 0 ? startTally(scope) : keys;
+        }
+    }
 
-private long tallied(Scope scope) {
-KeyTally tally = tallies.get(scope);
-if (tally == null) { return -1; }
-try (Snapshot now = scope.store.snapshot()) {
-synchronized (commitLock) { // not in the middle of a batch
-return tallies.get(scope) == tally ? tally.at(now.time().toEpochMilli()) : -1;
-}
-}
-}
+    private long tallied(Scope scope) {
+        KeyTally tally = tallies.get(scope);
+        if (tally == null) {
+            return -1;
+        }
+        try (Snapshot now = scope.store.snapshot()) {
+            synchronized (commitLock) { // not in the middle of a batch
+                return tallies.get(scope) == tally ? tally.at(now.time().toEpochMilli()) : -1;
+            }
+        }
+    }
 
-private long startTally(Scope scope) {
-long began = System.nanoTime();
-Snapshot snapshot;
-KeyTally tally;
-synchronized (commitLock) {
-snapshot = scope.store.snapshot();
-tally = new KeyTally(snapshot.time().toEpochMilli());
-tallies.put(scope, tally);
-}
-long count = 0;
-try (snapshot; Range.Cursor<byte[]> keys = snapshot.prefix(scope.namespace.prefix()).keys()) {
-while (keys.hasNext()) {
-if (scope.slots.has(NamespacedKey.ofStored(keys.next()))) {
-tally.add(((ExpiryCursor) keys).expiry(), 1);
-count++;
-}
-}
-} catch (RuntimeException | OutOfMemoryError e) {
-tallies.remove(scope);
-return scope.scan(Long.MAX_VALUE); // Writes can overflow a snapshot. Any other failure recurs here.
-}
-tally.scanned(System.nanoTime() - began);
-return count;
-}
+    private long startTally(Scope scope) {
+        long began = System.nanoTime();
+        Snapshot snapshot;
+        KeyTally tally;
+        synchronized (commitLock) {
+            snapshot = scope.store.snapshot();
+            tally = new KeyTally(snapshot.time().toEpochMilli());
+            tallies.put(scope, tally);
+        }
+        long count = 0;
+        try (snapshot;
+                Range.Cursor<byte[]> keys =
+                        snapshot.prefix(scope.namespace.prefix()).keys()) {
+            while (keys.hasNext()) {
+                if (scope.slots.has(NamespacedKey.ofStored(keys.next()))) {
+                    tally.add(((ExpiryCursor) keys).expiry(), 1);
+                    count++;
+                }
+            }
+        } catch (RuntimeException | OutOfMemoryError e) {
+            tallies.remove(scope);
+            return scope.scan(Long.MAX_VALUE); // Writes can overflow a snapshot. Any other failure recurs here.
+        }
+        tally.scanned(System.nanoTime() - began);
+        return count;
+    }
 
-/**
- * Looks up the keys that a batch is about to replace. Call under the commit lock.
- *
- * @return the action to run once the batch is stored
- */
-Runnable prepare(Stave store, ApplyBatch batch) {
-if (tallies.isEmpty()) { return () -> {}; }
-List<Runnable> updates = new ArrayList<>();
-tallies.entrySet().removeIf(tally -> {
-long began = System.nanoTime();
-try {
-for (Write write : batch.writes()) {
-if (write.key.startsWith(tally.getKey().namespace.prefix()) && batch.newest(write) == write) {
-prepare(store, write, tally.getValue(), updates);
-}
-}
-} catch (StaveException e) {
-return true; // A damaged record must not prevent its replacement.
-}
-return !tally.getValue().charge(System.nanoTime() - began);
-});
-return () -> updates.forEach(Runnable::run);
-}
+    /**
+     * Looks up the keys that a batch is about to replace. Call under the commit lock.
+     *
+     * @return the action to run once the batch is stored
+     */
+    Runnable prepare(Stave store, ApplyBatch batch) {
+        if (tallies.isEmpty()) {
+            return () -> {};
+        }
+        List<Runnable> updates = new ArrayList<>();
+        tallies.entrySet().removeIf(tally -> {
+            long began = System.nanoTime();
+            try {
+                for (Write write : batch.writes()) {
+                    if (write.key.startsWith(tally.getKey().namespace.prefix()) && batch.newest(write) == write) {
+                        prepare(store, write, tally.getValue(), updates);
+                    }
+                }
+            } catch (StaveException e) {
+                return true; // A damaged record must not prevent its replacement.
+            }
+            return !tally.getValue().charge(System.nanoTime() - began);
+        });
+        return () -> updates.forEach(Runnable::run);
+    }
 
-private static void prepare(Stave store, Write write, KeyTally tally, List<Runnable> updates) {
-if (tally.needsExpiries()) {
-Entry old = store.getEntry(write.key.stored());
-if (old != null) {
-Instant expiry = old.expiry();
-updates.add(() -> tally.add(expiry == null ? Value.NEVER : expiry.toEpochMilli(), -1));
-}
-} else if (store.contains(write.key.stored())) {
-updates.add(() -> tally.add(Value.NEVER, -1));
-}
-Value value = write.value;
-if (value != null) { updates.add(() -> tally.add(value.expiry(), 1)); }
-}
+    private static void prepare(Stave store, Write write, KeyTally tally, List<Runnable> updates) {
+        if (tally.needsExpiries()) {
+            Entry old = store.getEntry(write.key.stored());
+            if (old != null) {
+                Instant expiry = old.expiry();
+                updates.add(() -> tally.add(expiry == null ? Value.NEVER : expiry.toEpochMilli(), -1));
+            }
+        } else if (store.contains(write.key.stored())) {
+            updates.add(() -> tally.add(Value.NEVER, -1));
+        }
+        Value value = write.value;
+        if (value != null) {
+            updates.add(() -> tally.add(value.expiry(), 1));
+        }
+    }
 
-/** Returns a possibly outdated count, in a time that is independent of the number of keys. */
-long estimate(Scope scope, boolean clean) {
-long keys = scope.scan(ESTIMATE_SCAN_KEYS);
-if (keys < 0 && clean) { keys = KeyScans.countBySubtraction(scope.store, scope.namespace, ESTIMATE_SCAN_KEYS); }
-if (keys >= 0) {
-estimates.remove(scope.namespace);
-return keys;
-}
-Estimate estimate = estimates.computeIfAbsent(scope.namespace, unused -> new Estimate());
-if (System.nanoTime() - estimate.dueNanos >= 0 && estimate.refreshing.compareAndSet(false, true)) {
-BACKGROUND.execute(() -> refresh(scope, estimate));
-}
-return estimate.keys;
-}
+    /** Returns a possibly outdated count, in a time that is independent of the number of keys. */
+    long estimate(Scope scope, boolean clean) {
+        long keys = scope.scan(ESTIMATE_SCAN_KEYS);
+        if (keys < 0 && clean) {
+            keys = KeyScans.countBySubtraction(scope.store, scope.namespace, ESTIMATE_SCAN_KEYS);
+        }
+        if (keys >= 0) {
+            estimates.remove(scope.namespace);
+            return keys;
+        }
+        Estimate estimate = estimates.computeIfAbsent(scope.namespace, unused -> new Estimate());
+        if (System.nanoTime() - estimate.dueNanos >= 0 && estimate.refreshing.compareAndSet(false, true)) {
+            BACKGROUND.execute(() -> refresh(scope, estimate));
+        }
+        return estimate.keys;
+    }
 
-private static void refresh(Scope scope, Estimate estimate) {
-long began = System.nanoTime();
-try {
-estimate.keys = scope.scan(Long.MAX_VALUE);
-} catch (StaveException | IllegalStateException e) {
-// The store was closed, or has reported the damage itself.
-} finally {
-estimate.dueNanos = began + REFRESH_FACTOR * (System.nanoTime() - began);
-estimate.refreshing.set(false);
-}
-}
+    private static void refresh(Scope scope, Estimate estimate) {
+        long began = System.nanoTime();
+        try {
+            estimate.keys = scope.scan(Long.MAX_VALUE);
+        } catch (StaveException | IllegalStateException e) {
+            // The store was closed, or has reported the damage itself.
+        } finally {
+            estimate.dueNanos = began + REFRESH_FACTOR * (System.nanoTime() - began);
+            estimate.refreshing.set(false);
+        }
+    }
 }

@@ -25,10 +25,7 @@ final class KeyScans {
     /** The size limit of a page's keys and values, chosen so that deleting its keys fits into one log entry. */
     private static final long PAGE_BYTES = 3L << 20;
 
-    
     private static final int DELETE_BATCH_KEYS = 1_000;
-
-    
 
     /** Sorts after all namespaces and before all internal records. */
     private static final byte[] AFTER_ALL_NAMESPACES = {Namespace.MAX_LENGTH + 1};
@@ -70,28 +67,30 @@ final class KeyScans {
     }
 
     /** Counts the keys of a range that are in these slots; returns -1 if the range has more than {@code limit} keys. */
-static long count(Range range, Slots slots, long limit) {
-long count = 0;
-try (Range.Cursor<byte[]> keys = range.keys()) {
-for (long seen = 0; keys.hasNext(); seen++) {
-if (seen == limit) { return -1; }
-count += slots.has(NamespacedKey.ofStored(keys.next())) ? 1 : 0;
-}
-}
-return count;
-}
+    static long count(Range range, Slots slots, long limit) {
+        long count = 0;
+        try (Range.Cursor<byte[]> keys = range.keys()) {
+            for (long seen = 0; keys.hasNext(); seen++) {
+                if (seen == limit) {
+                    return -1;
+                }
+                count += slots.has(NamespacedKey.ofStored(keys.next())) ? 1 : 0;
+            }
+        }
+        return count;
+    }
 
-/**
- * Counts a namespace by subtracting all other keys from the store's total, which may include keys that have just
- * expired. Returns -1 if there are more than {@code limit} before or after it.
- */
-static long countBySubtraction(Stave store, Namespace namespace, long limit) {
-byte[] end = namespace.prefix().clone();
-end[end.length - 1]++;
-long before = count(store.range(null, namespace.prefix()), Slots.ALL, limit);
-long after = before < 0 ? -1 : count(store.range(end, null), Slots.ALL, limit);
-return after < 0 ? -1 : store.stats().keys() - before - after;
-}
+    /**
+     * Counts a namespace by subtracting all other keys from the store's total, which may include keys that have just
+     * expired. Returns -1 if there are more than {@code limit} before or after it.
+     */
+    static long countBySubtraction(Stave store, Namespace namespace, long limit) {
+        byte[] end = namespace.prefix().clone();
+        end[end.length - 1]++;
+        long before = count(store.range(null, namespace.prefix()), Slots.ALL, limit);
+        long after = before < 0 ? -1 : count(store.range(end, null), Slots.ALL, limit);
+        return after < 0 ? -1 : store.stats().keys() - before - after;
+    }
 
     /** Deletes all user keys outside these slots, bypassing the log. */
     static void deleteOutside(Stave store, Slots slots, Runnable pause) {
@@ -153,6 +152,4 @@ return after < 0 ? -1 : store.stats().keys() - before - after;
             from[from.length - 1]++;
         }
     }
-
-    
 }

@@ -34,9 +34,11 @@ final class LocalApplyBatch extends ApplyBatch {
     }
 
     /** Renumbers the writes for another attempt to commit them. */
-void startAt(long version) { first = version; }
+    void startAt(long version) {
+        first = version;
+    }
 
-@Override
+    @Override
     void onWrite(Write write) {
         if (usage.isLimited()) {
             usage.add(write, this);

@@ -1,16 +1,12 @@
 package io.stave.server.replica;
 
+import io.stave.Change;
+import io.stave.Stave;
+import io.stave.StaveException;
 import io.stave.StoreFullException;
 import io.stave.StoreIOException;
 import io.stave.engine.io.WriterHistory;
 import io.stave.server.replica.codec.ValueCodec;
-import java.nio.ByteBuffer;
-import java.util.Arrays;
-import java.util.List;
-import java.util.Objects;
-import io.stave.Change;
-import io.stave.Stave;
-import io.stave.StaveException;
 import io.stave.server.service.ExpiryTimeBase;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Upload;
@@ -19,7 +15,11 @@ import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -34,25 +34,25 @@ import org.jspecify.annotations.Nullable;
 public final class LocalReplica extends AbstractReplica {
 
     /** Holds the {@linkplain WriterHistory id of the writer} that maintains it (8 bytes) and a {@link StoredUsage}. */
-private static final NamespacedKey USAGE = NamespacedKey.clusterRecord("usage");
+    private static final NamespacedKey USAGE = NamespacedKey.clusterRecord("usage");
 
-private final Supplier<Stave> opener;
+    private final Supplier<Stave> opener;
     private volatile Stave store;
 
     /** The offset between client-visible versions and the store's; 0 unless the data came from a cluster. */
     private volatile long versionOffset;
 
     /** The store's last version when it was opened. */
-private volatile long openedAt;
+    private volatile long openedAt;
 
-// Guarded by the commit lock.
+    // Guarded by the commit lock.
     private @Nullable LocalApplyBatch applyBatch;
 
     /** With an offset, the version of the next record; 0 if it has to be read from the store. */
-private long nextVersion;
+    private long nextVersion;
 
-/** The usage that this open of the store has last written. */
-private @Nullable StoredUsage saved;
+    /** The usage that this open of the store has last written. */
+    private @Nullable StoredUsage saved;
 
     /**
      * Opens the store.
@@ -75,67 +75,82 @@ private @Nullable StoredUsage saved;
             openedAt = opened.peekStats().lastVersion();
             versionOffset = inherited;
 
-saveUsage(attach(opened));
-return opened;
+            saveUsage(attach(opened));
+            return opened;
         } catch (RuntimeException e) {
             opened.close();
             throw e;
         }
+    }
+
+    private static WriterHistory writers(Stave store) {
+        return (WriterHistory) store.changes(new byte[0]);
+    }
+
+    @Override
+    @Nullable
+    StoredUsage storedUsage(Stave opened) {
+        Value record = ApplyBatch.read(opened, USAGE);
+        return record == null || Value.number(record) != writers(opened).previousWriter()
+                ? null
+                : StoredUsage.decode(ByteBuffer.wrap(record.bytes()).position(Long.BYTES));
+    }
+
+    /** {@return the current usage, or null if there is nothing new to store} */
+    private @Nullable StoredUsage unsavedUsage() {
+        StoredUsage current = usage.isLimited() ? usage.toStored(List.of()) : null;
+        return Objects.equals(current, saved) ? null : current;
+    }
+
+    private static byte[] encode(Stave store, StoredUsage usage) {
+        byte[] counters = usage.encode();
+        byte[] bytes = ByteBuffer.allocate(Long.BYTES + counters.length)
+                .putLong(writers(store).currentWriter())
+                .put(counters)
+                .array();
+        ByteBuffer record = ByteBuffer.allocate(ValueCodec.OVERHEAD + bytes.length);
+        ValueCodec.encode(Value.of(bytes, null, 0, Value.NEVER, 0), 0, record);
+        return Arrays.copyOf(record.array(), record.position());
+    }
+
+    private void saveUsage(Stave into) {
+        synchronized (usage) {
+            StoredUsage current = unsavedUsage();
+            try {
+                if (current != null) {
+                    writeDirectly(() -> {
+                        long unused = into.put(USAGE.stored(), encode(into, current));
+                    });
+                    saved = current;
+                }
+            } catch (StoreFullException | StoreIOException e) {
+                // Retried every second. At worst, the next start counts again.
+            }
         }
+    }
 
-private static WriterHistory writers(Stave store) { return (WriterHistory) store.changes(new byte[0]); }
+    @Override
+    public void recount() {
+        super.recount();
+        if (usage.isLimited()) {
+            saveUsage(store);
+        }
+    }
 
-@Override
-@Nullable StoredUsage storedUsage(Stave opened) {
-Value record = ApplyBatch.read(opened, USAGE);
-return record == null || Value.number(record) != writers(opened).previousWriter() ? null : StoredUsage.decode(ByteBuffer.wrap(record.bytes()).position(Long.BYTES));
-}
-
-/** {@return the current usage, or null if there is nothing new to store} */
-private @Nullable StoredUsage unsavedUsage() {
-StoredUsage current = usage.isLimited() ? usage.toStored(List.of()) : null;
-return Objects.equals(current, saved) ? null : current;
-}
-
-private static byte[] encode(Stave store, StoredUsage usage) {
-byte[] counters = usage.encode();
-byte[] bytes = ByteBuffer.allocate(Long.BYTES + counters.length).putLong(writers(store).currentWriter()).put(counters).array();
-ByteBuffer record = ByteBuffer.allocate(ValueCodec.OVERHEAD + bytes.length);
-ValueCodec.encode(Value.of(bytes, null, 0, Value.NEVER, 0), 0, record);
-return Arrays.copyOf(record.array(), record.position());
-}
-
-private void saveUsage(Stave into) {
-synchronized (usage) {
-StoredUsage current = unsavedUsage();
-try {
-if (current != null) {
-writeDirectly(() -> { long unused = into.put(USAGE.stored(), encode(into, current)); });
-saved = current;
-}
-} catch (StoreFullException | StoreIOException e) {
-// Retried every second. At worst, the next start counts again.
-}
-}
-}
-
-@Override
-public void recount() {
-super.recount();
-if (usage.isLimited()) { saveUsage(store); }
-}
-
-/**
- * Runs a write that bypasses the log. With an offset, a batch stores the versions that it expects from the store, so
- * no other write may take one meanwhile.
- */
-private void writeDirectly(Runnable write) {
-if (versionOffset == 0) { write.run(); return; }
-synchronized (usage) {
-nextVersion = 0;
-write.run();
-}
-}
+    /**
+     * Runs a write that bypasses the log. With an offset, a batch stores the versions that it expects from the store,
+     * so no other write may take one meanwhile.
+     */
+    private void writeDirectly(Runnable write) {
+        if (versionOffset == 0) {
+            write.run();
+            return;
+        }
+        synchronized (usage) {
+            nextVersion = 0;
+            write.run();
+        }
+    }
 
     @Override
     public Stave store() {
@@ -153,8 +168,14 @@ write.run();
             return change.version();
         }
         // A record from the cluster has its own version.
-Long stored = change.deleted() || change.version() > openedAt ? null : store.<@Nullable Long>read(change.key(), (value, version) -> version == change.version() ? ValueCodec.decode(value, version).version() : null);
-return stored == null ? versionOffset + change.version() : stored;
+        Long stored = change.deleted() || change.version() > openedAt
+                ? null
+                : store.<@Nullable Long>read(
+                        change.key(),
+                        (value, version) -> version == change.version()
+                                ? ValueCodec.decode(value, version).version()
+                                : null);
+        return stored == null ? versionOffset + change.version() : stored;
     }
 
     /**
@@ -164,8 +185,10 @@ return stored == null ? versionOffset + change.version() : stored;
      */
     public Outcome apply(ServiceTransaction transaction, long now) {
         if (applyBatch == null) {
-            if (versionOffset != 0 && nextVersion == 0) { nextVersion = versionOffset + store.peekStats().lastVersion() + 1; }
-applyBatch = new LocalApplyBatch(store, usage, now, nextVersion);
+            if (versionOffset != 0 && nextVersion == 0) {
+                nextVersion = versionOffset + store.peekStats().lastVersion() + 1;
+            }
+            applyBatch = new LocalApplyBatch(store, usage, now, nextVersion);
         }
         return applyBatch.apply(transaction.at(new ExpiryTimeBase(now, 0)));
     }
@@ -187,27 +210,31 @@ applyBatch = new LocalApplyBatch(store, usage, now, nextVersion);
     }
 
     private int storeWithUsage(LocalApplyBatch done) {
-StoredUsage current = unsavedUsage();
-if (current == null) { return store(done, batch -> {}); }
-saved = null;
-try {
-int records = store(done, batch -> batch.put(USAGE.stored(), encode(store, current)));
-saved = current;
-return records;
-} catch (StoreFullException e) {
-if (done.writes().stream().anyMatch(write -> write.value != null)) { throw e; }
-// A full disk accepts only deletes, so the outdated usage is deleted with them.
-if (versionOffset != 0) {
-nextVersion = versionOffset + store.peekStats().lastVersion() + 1;
-done.startAt(nextVersion);
-}
-return store(done, batch -> batch.delete(USAGE.stored()));
-}
-}
+        StoredUsage current = unsavedUsage();
+        if (current == null) {
+            return store(done, batch -> {});
+        }
+        saved = null;
+        try {
+            int records = store(done, batch -> batch.put(USAGE.stored(), encode(store, current)));
+            saved = current;
+            return records;
+        } catch (StoreFullException e) {
+            if (done.writes().stream().anyMatch(write -> write.value != null)) {
+                throw e;
+            }
+            // A full disk accepts only deletes, so the outdated usage is deleted with them.
+            if (versionOffset != 0) {
+                nextVersion = versionOffset + store.peekStats().lastVersion() + 1;
+                done.startAt(nextVersion);
+            }
+            return store(done, batch -> batch.delete(USAGE.stored()));
+        }
+    }
 
-/** Discards the applied transactions after {@link #commit} has failed. */
+    /** Discards the applied transactions after {@link #commit} has failed. */
     public void giveUp() {
-nextVersion = 0; // The failed batch may have used up versions.
+        nextVersion = 0; // The failed batch may have used up versions.
         if (applyBatch != null) {
             applyBatch.undo();
             applyBatch = null;
@@ -223,13 +250,13 @@ nextVersion = 0; // The failed batch may have used up versions.
             // It is closed regardless.
         }
         synchronized (usage) {
-nextVersion = 0;
-saved = null;
-store = openStore();
-}
-}
+            nextVersion = 0;
+            saved = null;
+            store = openStore();
+        }
+    }
 
-/** Implements {@link KeyValueService#requireRoom}. */
+    /** Implements {@link KeyValueService#requireRoom}. */
     public void requireRoom(NamespacedKey key, long length) {
         if (usage.isLimited()) {
             usage.requireRoom(key, ApplyBatch.read(store, key), length);

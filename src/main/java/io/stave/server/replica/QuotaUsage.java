@@ -56,15 +56,15 @@ final class QuotaUsage {
     private static final long UPLOAD_TIMEOUT_NANOS = 600 * SECOND;
 
     /** After a split, a store up to this size is counted while it opens; clients must not wait for a larger one. */
-static final long QUICK_COUNT_BYTES = 16L << 20;
+    static final long QUICK_COUNT_BYTES = 16L << 20;
 
-private final List<Counter> counters;
+    private final List<Counter> counters;
 
     /** The slots that the counters cover, which determine this shard's fraction of each quota. */
-private volatile Slots countedSlots = Slots.ALL;
+    private volatile Slots countedSlots = Slots.ALL;
 
-/** Changes whenever the counters are replaced, which outdates a running count. Guarded by this. */
-private long generation;
+    /** Changes whenever the counters are replaced, which outdates a running count. Guarded by this. */
+    private long generation;
 
     private volatile boolean refused;
 
@@ -130,7 +130,7 @@ private long generation;
 
     private void requireRoom(Counter counter, long change, long arriving) {
         double share = (double) countedSlots.count() / Slots.COUNT;
-long limit = (long) (counter.limit * share);
+        long limit = (long) (counter.limit * share);
         if (change > 0 && counter.used.get() + arriving + change > limit) {
             refused = true;
             throw new ServiceException(
@@ -270,9 +270,10 @@ long limit = (long) (counter.limit * share);
         try {
             long began = System.nanoTime();
             expireUploads(began);
-            boolean due = !slots.equals(countedSlots) || (began - next >= 0 && (hasRefused() || began - counted > MAX_RECOUNT_INTERVAL_NANOS));
-if (due && slots.count() > 0) { // A parent without slots keeps its usage for the child to inherit.
-count(store, slots);
+            boolean due = !slots.equals(countedSlots)
+                    || (began - next >= 0 && (hasRefused() || began - counted > MAX_RECOUNT_INTERVAL_NANOS));
+            if (due && slots.count() > 0) { // A parent without slots keeps its usage for the child to inherit.
+                count(store, slots);
                 counted = System.nanoTime();
                 next = counted + 9 * (counted - began);
             }
@@ -282,40 +283,44 @@ count(store, slots);
     }
 
     /** Adopts the usage found in a store that was just opened, or counts it if a quota is not covered. */
-synchronized void load(Stave store, Slots slots, @Nullable StoredUsage stored) {
-generation++;
-if (stored == null || !counters.stream().allMatch(counter -> stored.bytes().containsKey(counter.namespace))
-|| (!stored.slots().equals(slots) && (stored.slots().count() == 0 || store.stats().space().liveBytes() <= QUICK_COUNT_BYTES))) {
-count(store, slots);
-} else {
-countedSlots = stored.slots();
-counters.forEach(counter -> counter.used.set(stored.bytes().getOrDefault(counter.namespace, 0L)));
-}
-}
+    synchronized void load(Stave store, Slots slots, @Nullable StoredUsage stored) {
+        generation++;
+        if (stored == null
+                || !counters.stream().allMatch(counter -> stored.bytes().containsKey(counter.namespace))
+                || (!stored.slots().equals(slots)
+                        && (stored.slots().count() == 0 || store.stats().space().liveBytes() <= QUICK_COUNT_BYTES))) {
+            count(store, slots);
+        } else {
+            countedSlots = stored.slots();
+            counters.forEach(counter -> counter.used.set(stored.bytes().getOrDefault(counter.namespace, 0L)));
+        }
+    }
 
-/** {@return the usage to store, including writes that are measured but not yet charged} */
-synchronized StoredUsage toStored(List<Write> uncharged) {
-Map<Namespace, Long> bytes = new HashMap<>();
-counters.forEach(counter -> bytes.put(counter.namespace, counter.used.get()));
-for (Write write : uncharged) {
-Counter counter = write.change == 0 ? null : of(write.key);
-if (counter != null) { bytes.merge(counter.namespace, write.change, Long::sum); }
-}
-return new StoredUsage(countedSlots, bytes);
-}
+    /** {@return the usage to store, including writes that are measured but not yet charged} */
+    synchronized StoredUsage toStored(List<Write> uncharged) {
+        Map<Namespace, Long> bytes = new HashMap<>();
+        counters.forEach(counter -> bytes.put(counter.namespace, counter.used.get()));
+        for (Write write : uncharged) {
+            Counter counter = write.change == 0 ? null : of(write.key);
+            if (counter != null) {
+                bytes.merge(counter.namespace, write.change, Long::sum);
+            }
+        }
+        return new StoredUsage(countedSlots, bytes);
+    }
 
     /** Recounts the keys in these slots without blocking writes, and scales the quotas to the slots' share. */
     void count(Stave store, Slots slots) {
         long started;
-List<Long> before;
+        List<Long> before;
         Snapshot snapshot;
         synchronized (this) {
             snapshot = store.snapshot();
-started = ++generation;
+            started = ++generation;
             before = counters.stream().map(counter -> counter.used.get()).toList();
         }
         long[] corrections = new long[before.size()];
-try (snapshot) {
+        try (snapshot) {
             for (int i = 0; i < before.size(); i++) {
                 Counter counter = counters.get(i);
                 long bytes = 0;
@@ -331,12 +336,15 @@ try (snapshot) {
                     }
                 }
                 corrections[i] = bytes - before.get(i);
-}}
-synchronized (this) {
-if (generation == started) {
-for (int i = 0; i < corrections.length; i++) { counters.get(i).used.addAndGet(corrections[i]); }
-countedSlots = slots;
-}
-}
+            }
+        }
+        synchronized (this) {
+            if (generation == started) {
+                for (int i = 0; i < corrections.length; i++) {
+                    counters.get(i).used.addAndGet(corrections[i]);
+                }
+                countedSlots = slots;
+            }
+        }
     }
 }

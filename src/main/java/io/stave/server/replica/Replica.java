@@ -149,9 +149,12 @@ public final class Replica extends AbstractReplica {
     }
 
     @Override
-@Nullable StoredUsage storedUsage(Stave opened) { return ReplicaState.usage(opened); }
+    @Nullable
+    StoredUsage storedUsage(Stave opened) {
+        return ReplicaState.usage(opened);
+    }
 
-@Override
+    @Override
     public Stave store() {
         return store;
     }
@@ -243,9 +246,9 @@ public final class Replica extends AbstractReplica {
 
     /** Advances the applied index past entries that are not delivered to the state machine. */
     public void skipTo(long index) {
-if (usage.isLimited() && index - applied() >= RaiseVersions.GAP) {
-usage.count(store, slots()); // A new cluster adopts this data, which a standalone server may have changed.
-}
+        if (usage.isLimited() && index - applied() >= RaiseVersions.GAP) {
+            usage.count(store, slots()); // A new cluster adopts this data, which a standalone server may have changed.
+        }
         if (index > applied()) {
             commit(new ReplicatedApplyBatch(store, usage), state.at(index, time()));
         }
@@ -253,7 +256,11 @@ usage.count(store, slots()); // A new cluster adopts this data, which a standalo
 
     private void commit(ReplicatedApplyBatch done, ReplicaState reached) {
         List<KeyChange> changed = changes.of(done);
-        int unused = store(done, batch -> batch.put(ReplicaState.APPLIED.stored(), reached.applied(usage.isLimited() ? usage.toStored(done.writes()) : null)));
+        int unused = store(
+                done,
+                batch -> batch.put(
+                        ReplicaState.APPLIED.stored(),
+                        reached.applied(usage.isLimited() ? usage.toStored(done.writes()) : null)));
         if (done.writes().stream().anyMatch(write -> ChildShard.isKey(write.key))) {
             earliestSplitTime = earliestSplit(store); // before the store's clock advances
         }

@@ -278,7 +278,9 @@ abstract class ReplicaReads {
     }
 
     /** Whether the store is known to hold no keys outside these slots. */
-final boolean holdsOnly(Slots wanted) { return wanted.equals(cleaned); }
+    final boolean holdsOnly(Slots wanted) {
+        return wanted.equals(cleaned);
+    }
 
     /** Lists namespaces like {@link KeyValueService#namespaces}, if the replica owns the expected slots. */
     public List<Namespace> namespaces(Slots wanted) {

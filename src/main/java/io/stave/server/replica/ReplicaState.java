@@ -1,6 +1,5 @@
 package io.stave.server.replica;
 
-import org.jspecify.annotations.Nullable;
 import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.Change;
@@ -31,6 +30,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The metadata of a {@link Replica}, as kept in its store, and the operations that seed a replica from existing data.
@@ -44,7 +44,11 @@ import java.util.Objects;
  */
 public record ReplicaState(long index, long time, Slots slots, long epoch, long behind, long followed) {
 
-    /** The record of the applied position: format (1), index of the last entry (8), its time (8), and optionally a {@link StoredUsage}. That depends on the node's quotas, and this is the only record that digests ignore. A release that does not maintain the usage drops it with its first write. */
+    /**
+     * The record of the applied position: format (1), index of the last entry (8), its time (8), and optionally a
+     * {@link StoredUsage}. That depends on the node's quotas, and this is the only record that digests ignore. A
+     * release that does not maintain the usage drops it with its first write.
+     */
     static final NamespacedKey APPLIED =
             NamespacedKey.internal(NamespacedKey.SERVICE, "applied".getBytes(StandardCharsets.US_ASCII));
 
@@ -84,18 +88,27 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
     }
 
     /** Encodes the {@link #APPLIED} record. */
-    byte[] applied() { return applied(null); }
+    byte[] applied() {
+        return applied(null);
+    }
 
-byte[] applied(@Nullable StoredUsage usage) {
-byte[] trailer = usage == null ? new byte[0] : usage.encode();
-return ByteBuffer.allocate(APPLIED_LENGTH + trailer.length).put(FORMAT).putLong(index).putLong(time).put(trailer).array();
-}
+    byte[] applied(@Nullable StoredUsage usage) {
+        byte[] trailer = usage == null ? new byte[0] : usage.encode();
+        return ByteBuffer.allocate(APPLIED_LENGTH + trailer.length)
+                .put(FORMAT)
+                .putLong(index)
+                .putLong(time)
+                .put(trailer)
+                .array();
+    }
 
-/** {@return the usage in a store's {@link #APPLIED} record, or null} */
-static @Nullable StoredUsage usage(Stave store) {
-byte[] applied = store.get(APPLIED.stored());
-return applied == null ? null : StoredUsage.decode(ByteBuffer.wrap(applied).position(APPLIED_LENGTH));
-}
+    /** {@return the usage in a store's {@link #APPLIED} record, or null} */
+    static @Nullable StoredUsage usage(Stave store) {
+        byte[] applied = store.get(APPLIED.stored());
+        return applied == null
+                ? null
+                : StoredUsage.decode(ByteBuffer.wrap(applied).position(APPLIED_LENGTH));
+    }
 
     /** Returns this state at a later entry. */
     ReplicaState at(long next, long now) {

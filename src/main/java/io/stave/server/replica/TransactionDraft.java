@@ -126,9 +126,11 @@ public final class TransactionDraft extends ApplyBatch implements Procedure.Data
     }
 
     /** {@return the number of writing commands so far} */
-public int commands() { return changes.size(); }
+    public int commands() {
+        return changes.size();
+    }
 
-/** {@return the number of commands that set an expiry, including discarded ones} */
+    /** {@return the number of commands that set an expiry, including discarded ones} */
     public int expiries() {
         return expiries;
     }

@@ -190,9 +190,9 @@ public interface KeyValueService extends AutoCloseable {
     CompletableFuture<Long> count(Namespace namespace, Consistency consistency);
 
     /** Counts the keys of a namespace without a quorum or a full scan. The result may be outdated for a large one. */
-CompletableFuture<Long> estimateCount(Namespace namespace);
+    CompletableFuture<Long> estimateCount(Namespace namespace);
 
-/** Lists the namespaces that have keys. */
+    /** Lists the namespaces that have keys. */
     CompletableFuture<List<Namespace>> namespaces();
 
     /** Deletes all keys that a namespace holds at the time of the call. */

@@ -1,5 +1,10 @@
 package io.stave.server.replica;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.stave.Change;
 import io.stave.Changes;
 import io.stave.Durability;
@@ -42,241 +47,278 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+
 /** Tests what a replica derives from its store: quota usage, key counts, expiries and restored versions. */
 class DerivedStateTest {
 
-private static final Namespace SHOP = Namespace.of("shop");
-private static final Map<Namespace, Long> QUOTA = Map.of(SHOP, 1L << 30);
-private static final TransactionLog NO_LOG = unused -> new CompletableFuture<>();
-private static final int KEY_BYTES = 9;
+    private static final Namespace SHOP = Namespace.of("shop");
+    private static final Map<Namespace, Long> QUOTA = Map.of(SHOP, 1L << 30);
+    private static final TransactionLog NO_LOG = unused -> new CompletableFuture<>();
+    private static final int KEY_BYTES = 9;
 
-@TempDir
-private Path directory;
+    @TempDir
+    private Path directory;
 
-/** The elements that this thread has taken from scans of the store. */
-private long keysRead;
-private long valuesRead;
-private volatile long now = 1_000;
-private boolean rejectNextBatch;
-private final Thread testThread = Thread.currentThread();
+    /** The elements that this thread has taken from scans of the store. */
+    private long keysRead;
 
-private Object observed(Object target, Class<?>... types) {
-return Proxy.newProxyInstance(getClass().getClassLoader(), types, (proxy, method, arguments) -> {
-if (rejectNextBatch && method.getName().equals("apply")) {
-rejectNextBatch = false;
-((Stave) target).put(NamespacedKey.ofUpload(1).stored(), new byte[1]); // uses up a version
-throw new StoreFullException("log", 1, 0);
-}
-Object result;
-try { result = method.invoke(target, arguments); } catch (InvocationTargetException e) { throw e.getCause(); }
-if (method.getName().equals("next") && Thread.currentThread() == testThread) {
-keysRead++;
-valuesRead += result instanceof Entry entry && entry.key()[0] >= 0 ? 1 : 0;
-}
-if (result instanceof Range.Cursor) { return observed(result, Range.Cursor.class, ExpiryCursor.class); }
-return result instanceof Range || result instanceof Snapshot ? observed(result, method.getReturnType()) : result;
-});
-}
+    private long valuesRead;
+    private volatile long now = 1_000;
+    private boolean rejectNextBatch;
+    private final Thread testThread = Thread.currentThread();
 
-private Stave open(String name, Options options) {
-valuesRead = 0;
-return (Stave) observed(Stave.open(directory.resolve(name), options), Stave.class);
-}
+    private Object observed(Object target, Class<?>... types) {
+        return Proxy.newProxyInstance(getClass().getClassLoader(), types, (proxy, method, arguments) -> {
+            if (rejectNextBatch && method.getName().equals("apply")) {
+                rejectNextBatch = false;
+                ((Stave) target).put(NamespacedKey.ofUpload(1).stored(), new byte[1]); // uses up a version
+                throw new StoreFullException("log", 1, 0);
+            }
+            Object result;
+            try {
+                result = method.invoke(target, arguments);
+            } catch (InvocationTargetException e) {
+                throw e.getCause();
+            }
+            if (method.getName().equals("next") && Thread.currentThread() == testThread) {
+                keysRead++;
+                valuesRead += result instanceof Entry entry && entry.key()[0] >= 0 ? 1 : 0;
+            }
+            if (result instanceof Range.Cursor) {
+                return observed(result, Range.Cursor.class, ExpiryCursor.class);
+            }
+            return result instanceof Range || result instanceof Snapshot
+                    ? observed(result, method.getReturnType())
+                    : result;
+        });
+    }
 
-private LocalReplica standalone(String name, Map<Namespace, Long> quotas) {
-Options options = Options.defaults().durability(Durability.OS).clock(() -> Instant.ofEpochMilli(now));
-return new LocalReplica(() -> open(name, options), NO_LOG, Runnable::run, quotas);
-}
+    private Stave open(String name, Options options) {
+        valuesRead = 0;
+        return (Stave) observed(Stave.open(directory.resolve(name), options), Stave.class);
+    }
 
-private Replica replica(String name, Map<Namespace, Long> quotas) {
-return new Replica(options -> open(name, options), NO_LOG, Runnable::run, quotas);
-}
+    private LocalReplica standalone(String name, Map<Namespace, Long> quotas) {
+        Options options = Options.defaults().durability(Durability.OS).clock(() -> Instant.ofEpochMilli(now));
+        return new LocalReplica(() -> open(name, options), NO_LOG, Runnable::run, quotas);
+    }
 
-private static NamespacedKey key(int number) {
-return NamespacedKey.of(SHOP, ByteBuffer.allocate(4).putInt(number).array());
-}
+    private Replica replica(String name, Map<Namespace, Long> quotas) {
+        return new Replica(options -> open(name, options), NO_LOG, Runnable::run, quotas);
+    }
 
-private static Command put(int number, int bytes) { return new Put(key(number), new byte[bytes - KEY_BYTES]); }
+    private static NamespacedKey key(int number) {
+        return NamespacedKey.of(SHOP, ByteBuffer.allocate(4).putInt(number).array());
+    }
 
-private static Command expiring(int number, long expiry) { return new Put(key(number), new byte[1], null, expiry, Condition.NONE, false); }
+    private static Command put(int number, int bytes) {
+        return new Put(key(number), new byte[bytes - KEY_BYTES]);
+    }
 
-private long run(AbstractReplica target, Command... commands) {
-ServiceTransaction transaction = new ServiceTransaction(List.of(commands), List.of(), false, null);
-Outcome outcome;
-if (target instanceof Replica replica) {
-byte[] entry = TransactionCodec.encode(transaction);
-TransactionCodec.stamp(entry, now);
-outcome = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry)).get();
-replica.commit();
-} else {
-outcome = ((LocalReplica) target).apply(transaction, now);
-((LocalReplica) target).commit();
-}
-return outcome.result().version();
-}
+    private static Command expiring(int number, long expiry) {
+        return new Put(key(number), new byte[1], null, expiry, Condition.NONE, false);
+    }
 
-private static long used(AbstractReplica replica) { return replica.usage.toStored(List.of()).bytes().get(SHOP); }
+    private long run(AbstractReplica target, Command... commands) {
+        ServiceTransaction transaction = new ServiceTransaction(List.of(commands), List.of(), false, null);
+        Outcome outcome;
+        if (target instanceof Replica replica) {
+            byte[] entry = TransactionCodec.encode(transaction);
+            TransactionCodec.stamp(entry, now);
+            outcome =
+                    replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry)).get();
+            replica.commit();
+        } else {
+            outcome = ((LocalReplica) target).apply(transaction, now);
+            ((LocalReplica) target).commit();
+        }
+        return outcome.result().version();
+    }
 
-private void runAndClose(AbstractReplica replica, Command... commands) {
-try (replica) { run(replica, commands); }
-}
+    private static long used(AbstractReplica replica) {
+        return replica.usage.toStored(List.of()).bytes().get(SHOP);
+    }
 
-private void assertOpens(AbstractReplica replica, long bytes, long values) {
-try (replica) {
-assertEquals(bytes, used(replica));
-assertEquals(values, valuesRead);
-}
-}
+    private void runAndClose(AbstractReplica replica, Command... commands) {
+        try (replica) {
+            run(replica, commands);
+        }
+    }
 
-@ParameterizedTest
-@ValueSource(booleans = {false, true})
-void usageIsCountedOnlyAfterAWriterThatDidNotMaintainIt(boolean clustered) {
-Function<Map<Namespace, Long>, AbstractReplica> start = quotas -> clustered ? replica("a", quotas) : standalone("a", quotas);
-runAndClose(start.apply(QUOTA), put(1, 100), put(2, 20), put(2, 30));
-assertOpens(start.apply(QUOTA), 130, 0);
-assertOpens(start.apply(QUOTA), 130, 0);
-runAndClose(start.apply(Map.of()), new Delete(key(1)));
-assertOpens(start.apply(QUOTA), 30, 1);
-runAndClose(start.apply(Map.of(Namespace.DEFAULT, 5L)), put(3, 40));
-assertOpens(start.apply(QUOTA), 70, 2);
-}
+    private void assertOpens(AbstractReplica replica, long bytes, long values) {
+        try (replica) {
+            assertEquals(bytes, used(replica));
+            assertEquals(values, valuesRead);
+        }
+    }
 
-@Test
-void deleteOnAFullDiskLeavesNoOutdatedUsage() {
-try (LocalReplica server = standalone("a", QUOTA)) {
-run(server, put(1, 100), put(2, 30));
-rejectNextBatch = true;
-run(server, new Delete(key(1)));
-}
-assertOpens(standalone("a", QUOTA), 30, 1);
-}
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void usageIsCountedOnlyAfterAWriterThatDidNotMaintainIt(boolean clustered) {
+        Function<Map<Namespace, Long>, AbstractReplica> start =
+                quotas -> clustered ? replica("a", quotas) : standalone("a", quotas);
+        runAndClose(start.apply(QUOTA), put(1, 100), put(2, 20), put(2, 30));
+        assertOpens(start.apply(QUOTA), 130, 0);
+        assertOpens(start.apply(QUOTA), 130, 0);
+        runAndClose(start.apply(Map.of()), new Delete(key(1)));
+        assertOpens(start.apply(QUOTA), 30, 1);
+        runAndClose(start.apply(Map.of(Namespace.DEFAULT, 5L)), put(3, 40));
+        assertOpens(start.apply(QUOTA), 70, 2);
+    }
 
-@Test
-void usageArrivesWithASnapshotAndIsNotPartOfTheDigest() {
-try (Replica leader = replica("a", QUOTA); Replica unlimited = replica("b", Map.of()); Replica follower = replica("c", QUOTA)) {
-run(leader, put(1, 100));
-run(unlimited, put(1, 100));
-assertEquals(leader.digest(), unlimited.digest());
-leader.checkpoint(directory.resolve("snapshot"));
-follower.replace(() -> {
-assertDoesNotThrow(() -> Files.move(directory.resolve("c"), directory.resolve("old")));
-Stave.restore(directory.resolve("snapshot"), directory.resolve("c"));
-});
-assertEquals(100, used(follower));
-assertEquals(0, valuesRead);
-}
-}
+    @Test
+    void deleteOnAFullDiskLeavesNoOutdatedUsage() {
+        try (LocalReplica server = standalone("a", QUOTA)) {
+            run(server, put(1, 100), put(2, 30));
+            rejectNextBatch = true;
+            run(server, new Delete(key(1)));
+        }
+        assertOpens(standalone("a", QUOTA), 30, 1);
+    }
 
-@Test
-void usageFollowsDataFromAClusterToAServerAndBack() {
-runAndClose(replica("a", QUOTA), put(1, 100));
-runAndClose(standalone("a", QUOTA), put(2, 30));
-assertOpens(standalone("a", QUOTA), 130, 0);
-long index = ReplicaState.adopt(directory.resolve("a"));
-try (Replica adopted = replica("a", QUOTA)) {
-adopted.skipTo(index);
-assertEquals(130, used(adopted));
-run(adopted, put(3, 40));
-}
-assertOpens(standalone("a", QUOTA), 170, 3);
-}
+    @Test
+    void usageArrivesWithASnapshotAndIsNotPartOfTheDigest() {
+        try (Replica leader = replica("a", QUOTA);
+                Replica unlimited = replica("b", Map.of());
+                Replica follower = replica("c", QUOTA)) {
+            run(leader, put(1, 100));
+            run(unlimited, put(1, 100));
+            assertEquals(leader.digest(), unlimited.digest());
+            leader.checkpoint(directory.resolve("snapshot"));
+            follower.replace(() -> {
+                assertDoesNotThrow(() -> Files.move(directory.resolve("c"), directory.resolve("old")));
+                Stave.restore(directory.resolve("snapshot"), directory.resolve("c"));
+            });
+            assertEquals(100, used(follower));
+            assertEquals(0, valuesRead);
+        }
+    }
 
-@Test
-void largeChildShardOpensWithItsParentsUsageAndThenRecounts() {
-int keys = (int) (QuotaUsage.QUICK_COUNT_BYTES >> 20) + 1;
-Slots half = new Slots(0, Slots.COUNT / 2);
-long moved = IntStream.range(0, keys).filter(i -> half.has(key(i))).count();
-ChildShard child;
-try (Replica parent = replica("a", QUOTA)) {
-IntStream.range(0, keys).forEach(i -> run(parent, put(i, 1 << 20)));
-run(parent, new Command.SplitShard(2, half, List.of("node")));
-child = parent.children().get(0);
-parent.recount();
-assertEquals((keys - moved) << 20, used(parent));
-}
-ReplicaState.inherit(directory.resolve("a"), child);
-try (Replica replica = replica("a", QUOTA)) {
-assertEquals(0, valuesRead);
-assertEquals(new StoredUsage(Slots.ALL, Map.of(SHOP, (long) keys << 20)), replica.usage.toStored(List.of()));
-replica.recount();
-assertEquals(new StoredUsage(half, Map.of(SHOP, moved << 20)), replica.usage.toStored(List.of()));
-assertEquals(moved, replica.count(half, SHOP));
-}
-}
+    @Test
+    void usageFollowsDataFromAClusterToAServerAndBack() {
+        runAndClose(replica("a", QUOTA), put(1, 100));
+        runAndClose(standalone("a", QUOTA), put(2, 30));
+        assertOpens(standalone("a", QUOTA), 130, 0);
+        long index = ReplicaState.adopt(directory.resolve("a"));
+        try (Replica adopted = replica("a", QUOTA)) {
+            adopted.skipTo(index);
+            assertEquals(130, used(adopted));
+            run(adopted, put(3, 40));
+        }
+        assertOpens(standalone("a", QUOTA), 170, 3);
+    }
 
-@Test
-void repeatedCountsFollowWritesAndExpiriesWithoutScanning() {
-int keys = KeyCounts.COUNT_SCAN_KEYS + 500;
-Random random = new Random(1);
-try (LocalReplica server = standalone("a", Map.of())) {
-run(server, IntStream.range(0, keys).mapToObj(i -> expiring(i, i < 50 ? 5_500 : Value.NEVER)).toArray(Command[]::new));
-assertEquals(keys, server.count(Slots.ALL, SHOP));
-for (int round = 0; round < 12; round++) {
-run(server, random.ints(60, -50, 100).mapToObj(i -> switch (random.nextInt(3)) {
-case 0 -> new Delete(key(i));
-case 1 -> put(i, 10);
-default -> expiring(i, now + 500 + 1_000L * random.nextInt(4));
-}).toArray(Command[]::new));
-now += 1_000;
-long expected = keys - 100 + IntStream.range(-50, 100).filter(i -> server.get(key(i)) != null).count();
-keysRead = 0;
-assertEquals(expected, server.count(Slots.ALL, SHOP));
-assertEquals(0, keysRead);
-}
-}
-}
+    @Test
+    void largeChildShardOpensWithItsParentsUsageAndThenRecounts() {
+        int keys = (int) (QuotaUsage.QUICK_COUNT_BYTES >> 20) + 1;
+        Slots half = new Slots(0, Slots.COUNT / 2);
+        long moved = IntStream.range(0, keys).filter(i -> half.has(key(i))).count();
+        ChildShard child;
+        try (Replica parent = replica("a", QUOTA)) {
+            IntStream.range(0, keys).forEach(i -> run(parent, put(i, 1 << 20)));
+            run(parent, new Command.SplitShard(2, half, List.of("node")));
+            child = parent.children().get(0);
+            parent.recount();
+            assertEquals((keys - moved) << 20, used(parent));
+        }
+        ReplicaState.inherit(directory.resolve("a"), child);
+        try (Replica replica = replica("a", QUOTA)) {
+            assertEquals(0, valuesRead);
+            assertEquals(
+                    new StoredUsage(Slots.ALL, Map.of(SHOP, (long) keys << 20)), replica.usage.toStored(List.of()));
+            replica.recount();
+            assertEquals(new StoredUsage(half, Map.of(SHOP, moved << 20)), replica.usage.toStored(List.of()));
+            assertEquals(moved, replica.count(half, SHOP));
+        }
+    }
 
-@Test
-@Timeout(120)
-void estimateOfALargeNamespaceIsCountedInTheBackground() {
-int keys = 3 * KeyCounts.ESTIMATE_SCAN_KEYS;
-try (LocalReplica server = standalone("a", Map.of())) {
-run(server, IntStream.range(0, keys).mapToObj(i -> put(i, 10)).toArray(Command[]::new));
-assertEquals(keys, server.estimateCount(Slots.ALL, SHOP));
-run(server, IntStream.range(0, keys).mapToObj(i -> new Put(NamespacedKey.of(Namespace.DEFAULT, key(i).bytes()), new byte[1])).toArray(Command[]::new));
-long estimate;
-do {
-keysRead = 0;
-estimate = server.estimateCount(Slots.ALL, SHOP);
-assertTrue(keysRead < keys);
-} while (estimate != keys);
-}
-}
+    @Test
+    void repeatedCountsFollowWritesAndExpiriesWithoutScanning() {
+        int keys = KeyCounts.COUNT_SCAN_KEYS + 500;
+        Random random = new Random(1);
+        try (LocalReplica server = standalone("a", Map.of())) {
+            run(
+                    server,
+                    IntStream.range(0, keys)
+                            .mapToObj(i -> expiring(i, i < 50 ? 5_500 : Value.NEVER))
+                            .toArray(Command[]::new));
+            assertEquals(keys, server.count(Slots.ALL, SHOP));
+            for (int round = 0; round < 12; round++) {
+                run(
+                        server,
+                        random.ints(60, -50, 100)
+                                .mapToObj(i -> switch (random.nextInt(3)) {
+                                    case 0 -> new Delete(key(i));
+                                    case 1 -> put(i, 10);
+                                    default -> expiring(i, now + 500 + 1_000L * random.nextInt(4));
+                                })
+                                .toArray(Command[]::new));
+                now += 1_000;
+                long expected = keys
+                        - 100
+                        + IntStream.range(-50, 100)
+                                .filter(i -> server.get(key(i)) != null)
+                                .count();
+                keysRead = 0;
+                assertEquals(expected, server.count(Slots.ALL, SHOP));
+                assertEquals(0, keysRead);
+            }
+        }
+    }
 
-@Test
-void expiriesAreFoundWithoutReadingValues() {
-runAndClose(standalone("a", Map.of()), put(1, 10), expiring(2, 2_000), expiring(2, 7_000));
-try (LocalReplica server = standalone("a", Map.of())) {
-ExpiryTracker tracker = new ExpiryTracker(1 << 20, key -> {});
-assertFalse(tracker.scan(server.store(), 1 << 20));
-assertEquals(7_000, tracker.next());
-assertEquals(0, valuesRead);
-}
-}
+    @Test
+    @Timeout(120)
+    void estimateOfALargeNamespaceIsCountedInTheBackground() {
+        int keys = 3 * KeyCounts.ESTIMATE_SCAN_KEYS;
+        try (LocalReplica server = standalone("a", Map.of())) {
+            run(server, IntStream.range(0, keys).mapToObj(i -> put(i, 10)).toArray(Command[]::new));
+            assertEquals(keys, server.estimateCount(Slots.ALL, SHOP));
+            run(
+                    server,
+                    IntStream.range(0, keys)
+                            .mapToObj(i -> new Put(NamespacedKey.of(Namespace.DEFAULT, key(i).bytes()), new byte[1]))
+                            .toArray(Command[]::new));
+            long estimate;
+            do {
+                keysRead = 0;
+                estimate = server.estimateCount(Slots.ALL, SHOP);
+                assertTrue(keysRead < keys);
+            } while (estimate != keys);
+        }
+    }
 
-@Test
-void feedOfARestoredServerHasTheVersionsOfItsReplies() {
-runAndClose(replica("a", Map.of()), put(0, 10));
-try (LocalReplica server = standalone("a", QUOTA);
-Changes.Cursor feed = server.store().changes(key(1).stored()).after(server.stats().lastVersion())) {
-List<Long> replies = new ArrayList<>();
-List<Change> changes = new ArrayList<>();
-for (Command command : List.of(put(1, 10), new Delete(key(1)), put(1, 11), put(1, 12))) {
-try (Upload upload = server.upload(key(2))) {
-upload.add(new byte[Value.CHUNK_LENGTH]).join();
-upload.add(new byte[1]).join();
-}
-rejectNextBatch = command instanceof Delete;
-replies.add(run(server, command));
-server.store().sync();
-changes.add(feed.next(Duration.ofMinutes(1)));
-}
-assertEquals(replies, changes.stream().map(server::version).toList());
-assertEquals(replies.stream().sorted().distinct().toList(), replies);
-}
-}
+    @Test
+    void expiriesAreFoundWithoutReadingValues() {
+        runAndClose(standalone("a", Map.of()), put(1, 10), expiring(2, 2_000), expiring(2, 7_000));
+        try (LocalReplica server = standalone("a", Map.of())) {
+            ExpiryTracker tracker = new ExpiryTracker(1 << 20, key -> {});
+            assertFalse(tracker.scan(server.store(), 1 << 20));
+            assertEquals(7_000, tracker.next());
+            assertEquals(0, valuesRead);
+        }
+    }
+
+    @Test
+    void feedOfARestoredServerHasTheVersionsOfItsReplies() {
+        runAndClose(replica("a", Map.of()), put(0, 10));
+        try (LocalReplica server = standalone("a", QUOTA);
+                Changes.Cursor feed = server.store()
+                        .changes(key(1).stored())
+                        .after(server.stats().lastVersion())) {
+            List<Long> replies = new ArrayList<>();
+            List<Change> changes = new ArrayList<>();
+            for (Command command : List.of(put(1, 10), new Delete(key(1)), put(1, 11), put(1, 12))) {
+                try (Upload upload = server.upload(key(2))) {
+                    upload.add(new byte[Value.CHUNK_LENGTH]).join();
+                    upload.add(new byte[1]).join();
+                }
+                rejectNextBatch = command instanceof Delete;
+                replies.add(run(server, command));
+                server.store().sync();
+                changes.add(feed.next(Duration.ofMinutes(1)));
+            }
+            assertEquals(replies, changes.stream().map(server::version).toList());
+            assertEquals(replies.stream().sorted().distinct().toList(), replies);
+        }
+    }
 }

@@ -247,8 +247,7 @@ public final class LeaderClient {
     }
 
     /** Restarts the TTLs of a write that was sent at a time of {@link NodeHost#nanos}, and whose reply was delayed. */
-    CompletableFuture<Attempt<Outcome>> renew(
-            ServiceTransaction transaction, Attempt<Outcome> late, long sent) {
+    CompletableFuture<Attempt<Outcome>> renew(ServiceTransaction transaction, Attempt<Outcome> late, long sent) {
         Renewal renewal = late instanceof Attempt.Done<Outcome> done ? Renewal.of(transaction, done.value()) : null;
         if (renewal == null) {
             return CompletableFuture.completedFuture(late);
@@ -340,9 +339,11 @@ public final class LeaderClient {
         }
     }
 
-    NodeHost machine() { return machine; }
+    NodeHost machine() {
+        return machine;
+    }
 
-/** Tracks whether the group is reachable. */
+    /** Tracks whether the group is reachable. */
     GroupReachability contact() {
         return contact;
     }

@@ -1,6 +1,5 @@
 package io.stave.server.cluster.route;
 
-import io.stave.server.replica.procedures.CallResult;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.Stats;
 import io.stave.StaveException;
@@ -11,6 +10,7 @@ import io.stave.server.cluster.group.RaftMember;
 import io.stave.server.cluster.machine.NodeHost;
 import io.stave.server.replica.KeyEventSource;
 import io.stave.server.replica.Replica;
+import io.stave.server.replica.procedures.CallResult;
 import io.stave.server.replica.procedures.ProcedureLocks;
 import io.stave.server.replica.procedures.ProcedureRunner;
 import io.stave.server.service.Attempt;
@@ -383,8 +383,9 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
 
     @Override
     public <T> CompletableFuture<T> ask(ShardQuery<T> query, Consistency consistency, Deadline deadline) {
-        Executor on =
-                query.isFullScan() && !(query instanceof ShardQuery.Estimate) ? context.node().scans() : context.node().workers();
+        Executor on = query.isFullScan() && !(query instanceof ShardQuery.Estimate)
+                ? context.node().scans()
+                : context.node().workers();
         return source(consistency, deadline).thenCompose(replica -> query.executeAsync(replica, on));
     }
 

@@ -1,22 +1,20 @@
 package io.stave.server.cluster.route;
 
-import io.stave.server.replica.procedures.CallResult;
-import io.stave.server.service.Command;
-import io.stave.server.service.Command.SetExpiry;
-import io.stave.server.service.Result;
-import io.stave.server.service.ServiceTransaction;
-import io.stave.server.service.ServiceTransaction.Outcome;
-import java.util.Map;
-import java.util.stream.Collectors;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.ByteString;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.Proposal;
+import io.stave.server.replica.procedures.CallResult;
 import io.stave.server.service.Attempt;
+import io.stave.server.service.Command;
+import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Procedure.Call;
+import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -24,10 +22,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A request is the number of calls (4 bytes) and, for each call: a read-only flag (1), its id (8), a retry flag (1),
  * the number of keys (4), each key with its length (2), and the payload with its length (4). The response is a count
- * (4), followed by each reply with its length (4). Since release 0.5 the TTLs that the calls have set follow, for a {@link Renewal}: a count (4) and, for each, the key with its length (2), the encoded TTL (8) and the version (8).
+ * (4), followed by each reply with its length (4). Since release 0.5 the TTLs that the calls have set follow, for a
+ * {@link Renewal}: a count (4) and, for each, the key with its length (2), the encoded TTL (8) and the version (8).
  */
 final class ProcedureClient {
 
@@ -46,7 +47,7 @@ final class ProcedureClient {
     private static final Set<Reason> TRANSIENT = Set.of(Reason.OUTCOME_UNKNOWN, Reason.UNAVAILABLE, Reason.MOVED);
 
     private final ShardClient client;
-private final LeaderClient writes;
+    private final LeaderClient writes;
     private final Supplier<@Nullable PeerId> leads;
 
     /**
@@ -56,7 +57,7 @@ private final LeaderClient writes;
      */
     ProcedureClient(ShardClient client, LeaderClient writes, Supplier<@Nullable PeerId> leads) {
         this.client = client;
-this.writes = writes;
+        this.writes = writes;
         this.leads = leads;
     }
 
@@ -128,20 +129,32 @@ this.writes = writes;
                         ByteString.copyFrom(request),
                         RESPONSE_TIMEOUT_MILLIS,
                         mayBeRepeated)
-                .thenApply(reply -> RemoteShard.decode(leader.getEndpoint(), reply, in -> new CallResult(decodeResponses(in), null)))
-.exceptionallyCompose(failure -> {
-ByteString late = ShardClient.lateReply(failure);
-if (late != null) { return renew(RemoteShard.decode(leader.getEndpoint(), late, ProcedureClient::decodeWithTtls), sent); }
-return CompletableFuture.completedFuture(mayBeRepeated ? Attempt.retry() : Attempt.failed(Proposal.unknown(String.valueOf(ServiceException.cause(failure).getMessage()))));
-});
-}
+                .thenApply(reply -> RemoteShard.decode(
+                        leader.getEndpoint(), reply, in -> new CallResult(decodeResponses(in), null)))
+                .exceptionallyCompose(failure -> {
+                    ByteString late = ShardClient.lateReply(failure);
+                    if (late != null) {
+                        return renew(
+                                RemoteShard.decode(leader.getEndpoint(), late, ProcedureClient::decodeWithTtls), sent);
+                    }
+                    return CompletableFuture.completedFuture(
+                            mayBeRepeated
+                                    ? Attempt.retry()
+                                    : Attempt.failed(Proposal.unknown(String.valueOf(
+                                            ServiceException.cause(failure).getMessage()))));
+                });
+    }
 
-/** Treats a delayed reply like that of a plain write: a lock that it grants may be about to expire. */
-private CompletableFuture<Attempt<CallResult>> renew(Attempt<CallResult> late, long sent) {
-CallResult.Commit ttls = late instanceof Attempt.Done<CallResult> done ? done.value().commit() : null;
-return ttls == null ? CompletableFuture.completedFuture(late)
-: writes.renew(ttls.transaction(), Attempt.done(ttls.outcome()), sent).thenApply(renewed -> renewed.map(outcome -> new CallResult(late.get().replies(), null)));
-}
+    /** Treats a delayed reply like that of a plain write: a lock that it grants may be about to expire. */
+    private CompletableFuture<Attempt<CallResult>> renew(Attempt<CallResult> late, long sent) {
+        CallResult.Commit ttls =
+                late instanceof Attempt.Done<CallResult> done ? done.value().commit() : null;
+        return ttls == null
+                ? CompletableFuture.completedFuture(late)
+                : writes.renew(ttls.transaction(), Attempt.done(ttls.outcome()), sent)
+                        .thenApply(renewed ->
+                                renewed.map(outcome -> new CallResult(late.get().replies(), null)));
+    }
 
     /** Handles a peer's request. */
     static CompletableFuture<ByteString> handle(ShardHandle shard, ByteString request) {
@@ -208,44 +221,54 @@ return ttls == null ? CompletableFuture.completedFuture(late)
     }
 
     private static byte[] encodeResponses(CallResult result) {
-List<byte[]> responses = result.replies();
+        List<byte[]> responses = result.replies();
         return bytes(out -> {
             out.writeInt(responses.size());
             for (byte[] response : responses) {
                 out.writeInt(response.length);
-                out.write(response); }
-encodeTtls(result.commit(), out);
-}); }
+                out.write(response);
+            }
+            encodeTtls(result.commit(), out);
+        });
+    }
 
-private static void encodeTtls(CallResult.@Nullable Commit commit, DataOutputStream out) throws IOException {
-if (commit == null) { out.writeInt(0); return; }
-Map<NamespacedKey, Integer> ttls = Renewal.finalTtls(commit.transaction(), commit.outcome());
-ttls.keySet().retainAll(commit.own().stream().map(Command::key).collect(Collectors.toSet()));
-out.writeInt(ttls.size());
-for (int index : ttls.values()) {
-Command command = commit.transaction().commands().get(index);
-out.writeShort(command.key().stored().length);
-out.write(command.key().stored());
-out.writeLong(Renewal.expiry(command));
-out.writeLong(commit.outcome().results().get(index).version());
-}
-}
+    private static void encodeTtls(CallResult.@Nullable Commit commit, DataOutputStream out) throws IOException {
+        if (commit == null) {
+            out.writeInt(0);
+            return;
+        }
+        Map<NamespacedKey, Integer> ttls = Renewal.finalTtls(commit.transaction(), commit.outcome());
+        ttls.keySet().retainAll(commit.own().stream().map(Command::key).collect(Collectors.toSet()));
+        out.writeInt(ttls.size());
+        for (int index : ttls.values()) {
+            Command command = commit.transaction().commands().get(index);
+            out.writeShort(command.key().stored().length);
+            out.write(command.key().stored());
+            out.writeLong(Renewal.expiry(command));
+            out.writeLong(commit.outcome().results().get(index).version());
+        }
+    }
 
-/** Decodes a response, with its TTLs as a transaction that has set just those. */
-private static CallResult decodeWithTtls(DataInputStream in) throws IOException {
-List<byte[]> replies = decodeResponses(in);
-if (in.available() == 0) {
-throw LeaderClient.notRenewed(); // An earlier release. Its receipt has the replies if no TTL was set.
-}
-List<Command> commands = new ArrayList<>();
-List<Result> results = new ArrayList<>();
-for (int left = in.readInt(); left > 0; left--) {
-NamespacedKey key = NamespacedKey.ofStored(in.readNBytes(in.readUnsignedShort()));
-commands.add(new SetExpiry(key, in.readLong(), SetExpiry.When.ALWAYS));
-results.add(Result.received(Result.Status.DONE, null, 0, in.readLong()));
-}
-return new CallResult(replies, new CallResult.Commit(new ServiceTransaction(commands, List.of(), false, null), new Outcome(true, -1, results), commands));
-}
+    /** Decodes a response, with its TTLs as a transaction that has set just those. */
+    private static CallResult decodeWithTtls(DataInputStream in) throws IOException {
+        List<byte[]> replies = decodeResponses(in);
+        if (in.available() == 0) {
+            throw LeaderClient.notRenewed(); // An earlier release. Its receipt has the replies if no TTL was set.
+        }
+        List<Command> commands = new ArrayList<>();
+        List<Result> results = new ArrayList<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            NamespacedKey key = NamespacedKey.ofStored(in.readNBytes(in.readUnsignedShort()));
+            commands.add(new SetExpiry(key, in.readLong(), SetExpiry.When.ALWAYS));
+            results.add(Result.received(Result.Status.DONE, null, 0, in.readLong()));
+        }
+        return new CallResult(
+                replies,
+                new CallResult.Commit(
+                        new ServiceTransaction(commands, List.of(), false, null),
+                        new Outcome(true, -1, results),
+                        commands));
+    }
 
     private static List<byte[]> decodeResponses(DataInputStream in) throws IOException {
         List<byte[]> responses = new ArrayList<>();

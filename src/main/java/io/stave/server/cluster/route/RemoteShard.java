@@ -1,6 +1,5 @@
 package io.stave.server.cluster.route;
 
-import io.stave.server.replica.procedures.CallResult;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.ByteString;
@@ -12,6 +11,7 @@ import io.stave.server.cluster.machine.NodeHost;
 import io.stave.server.cluster.members.PeerMonitor;
 import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.replica.codec.TransactionCodec;
+import io.stave.server.replica.procedures.CallResult;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.KeyValueService.Consistency;

@@ -1,10 +1,10 @@
 package io.stave.server.cluster.route;
 
-import io.stave.server.service.HashCommand;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.Condition;
+import io.stave.server.service.HashCommand;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceTransaction;
@@ -44,34 +44,40 @@ final class Renewal {
     /** {@return the renewal that a delayed outcome needs; null if the transaction has set no TTL} */
     static @Nullable Renewal of(ServiceTransaction transaction, Outcome late) {
         Map<NamespacedKey, Integer> last = finalTtls(transaction, late);
-return last.isEmpty() ? null : new Renewal(transaction, late, List.copyOf(last.values()));
-}
+        return last.isEmpty() ? null : new Renewal(transaction, late, List.copyOf(last.values()));
+    }
 
-/**
- * {@return the index of the command that set each key's TTL} All writes of a transaction share a version, so the
- * renewal's condition would not notice that a later command has replaced the expiry or the key.
- */
-static Map<NamespacedKey, Integer> finalTtls(ServiceTransaction transaction, Outcome outcome) {
-Map<NamespacedKey, Integer> last = new LinkedHashMap<>();
-for (int i = 0; outcome.applied() && i < outcome.results().size(); i++) {
-Result result = outcome.results().get(i);
-Command command = transaction.commands().get(i);
-if (!result.done() || result.version() == 0) { continue; }
-if (Command.isLifetime(expiry(command))) {
-last.put(command.key(), i);
-} else if (command instanceof Command.Copy copy && !copy.move()) {
-last.remove(copy.to());
-} else if (mayEndTtl(command)) {
-command.forEachKey(last::remove);
-}
-}
-return last;
-}
+    /**
+     * {@return the index of the command that set each key's TTL} All writes of a transaction share a version, so the
+     * renewal's condition would not notice that a later command has replaced the expiry or the key.
+     */
+    static Map<NamespacedKey, Integer> finalTtls(ServiceTransaction transaction, Outcome outcome) {
+        Map<NamespacedKey, Integer> last = new LinkedHashMap<>();
+        for (int i = 0; outcome.applied() && i < outcome.results().size(); i++) {
+            Result result = outcome.results().get(i);
+            Command command = transaction.commands().get(i);
+            if (!result.done() || result.version() == 0) {
+                continue;
+            }
+            if (Command.isLifetime(expiry(command))) {
+                last.put(command.key(), i);
+            } else if (command instanceof Command.Copy copy && !copy.move()) {
+                last.remove(copy.to());
+            } else if (mayEndTtl(command)) {
+                command.forEachKey(last::remove);
+            }
+        }
+        return last;
+    }
 
-private static boolean mayEndTtl(Command command) {
-return command instanceof Put put ? put.expiry() != Command.KEEP_EXPIRY
-: command instanceof SetExpiry || command instanceof Command.Delete || command instanceof Command.Copy || command instanceof HashCommand.DeleteFields;
-}
+    private static boolean mayEndTtl(Command command) {
+        return command instanceof Put put
+                ? put.expiry() != Command.KEEP_EXPIRY
+                : command instanceof SetExpiry
+                        || command instanceof Command.Delete
+                        || command instanceof Command.Copy
+                        || command instanceof HashCommand.DeleteFields;
+    }
 
     static long expiry(Command command) {
         if (command instanceof Put put) {

@@ -1,12 +1,12 @@
 package io.stave.server.cluster.route;
 
-import io.stave.server.replica.procedures.CallResult;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
 
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.route.ShardMap.Part;
+import io.stave.server.replica.procedures.CallResult;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.KeyValueService.Consistency;
@@ -129,7 +129,8 @@ public final class Router {
             while (count < calls.size() && isIn(number, map, calls.get(count).keys())) {
                 count++;
             }
-            return ProcedureClient.callOnce(() -> shards.shard(number), calls.subList(0, count), deadline).thenApply(CallResult::replies);
+            return ProcedureClient.callOnce(() -> shards.shard(number), calls.subList(0, count), deadline)
+                    .thenApply(CallResult::replies);
         });
     }
 

@@ -1,9 +1,9 @@
 package io.stave.server.cluster.route;
 
-import io.stave.server.replica.procedures.CallResult;
 import io.stave.server.cluster.group.GroupReachability;
 import io.stave.server.cluster.handoff.HandOffService;
 import io.stave.server.cluster.machine.NodeHost;
+import io.stave.server.replica.procedures.CallResult;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.KeyValueService.Download;

@@ -151,25 +151,29 @@ public sealed interface ShardQuery<T> {
         }
 
         static Total read(DataInputStream in) throws IOException {
-Count count = new Count(ShardQuery.slots(in), Namespace.of(in.readUTF()));
-return in.read() < 0 ? count : new Estimate(count.slots, count.namespace);
-}
-}
+            Count count = new Count(ShardQuery.slots(in), Namespace.of(in.readUTF()));
+            return in.read() < 0 ? count : new Estimate(count.slots, count.namespace);
+        }
+    }
 
-/** See {@link KeyValueService#estimateCount}. Sent as a {@link Count} plus one byte, which release 0.4 ignores. */
-record Estimate(Slots slots, Namespace namespace) implements Total {
-@Override
-public Long execute(Replica replica) { return replica.estimateCount(slots, namespace); }
+    /** See {@link KeyValueService#estimateCount}. Sent as a {@link Count} plus one byte, which release 0.4 ignores. */
+    record Estimate(Slots slots, Namespace namespace) implements Total {
+        @Override
+        public Long execute(Replica replica) {
+            return replica.estimateCount(slots, namespace);
+        }
 
-@Override
-public byte kind() { return 2; }
+        @Override
+        public byte kind() {
+            return 2;
+        }
 
-@Override
-public void write(DataOutputStream out) throws IOException {
-Total.super.write(out);
-out.writeByte(1);
-}
-}
+        @Override
+        public void write(DataOutputStream out) throws IOException {
+            Total.super.write(out);
+            out.writeByte(1);
+        }
+    }
 
     /** Deletes all keys of a namespace and returns their number. Sent by nodes of release 0.1. */
     record Clear(Slots slots, Namespace namespace) implements Total {

@@ -8,7 +8,6 @@ import io.stave.server.redis.channels.PubSubBroker;
 import io.stave.server.redis.channels.SubscriptionKind;
 import io.stave.server.redis.resp.CommandArgs;
 import io.stave.server.service.KeyValueService;
-import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.MemberState;
 import io.stave.server.service.Namespace;
 import java.lang.management.ManagementFactory;
@@ -48,8 +47,9 @@ final class RedisInfo {
                 || wanted.contains("default")
                 || wanted.contains("everything");
         Namespace namespace = client.namespace();
-        
-        CompletableFuture<Long> keys = client.mayRead() && (all || wanted.contains("keyspace")) ? client.service().estimateCount(namespace)
+
+        CompletableFuture<Long> keys = client.mayRead() && (all || wanted.contains("keyspace"))
+                ? client.service().estimateCount(namespace)
                 : CompletableFuture.completedFuture(0L);
         client.await(keys, (count, out) -> {
             StringBuilder text = new StringBuilder();

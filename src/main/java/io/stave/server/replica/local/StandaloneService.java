@@ -360,9 +360,11 @@ public final class StandaloneService implements KeyValueService {
     }
 
     @Override
-public CompletableFuture<Long> estimateCount(Namespace namespace) { return work(workers, () -> replica.estimateCount(Slots.ALL, namespace)); }
+    public CompletableFuture<Long> estimateCount(Namespace namespace) {
+        return work(workers, () -> replica.estimateCount(Slots.ALL, namespace));
+    }
 
-@Override
+    @Override
     public CompletableFuture<List<Namespace>> namespaces() {
         return work(scans, () -> replica.namespaces(Slots.ALL));
     }

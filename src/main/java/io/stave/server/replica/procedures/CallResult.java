@@ -5,6 +5,7 @@ import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+
 /**
  * The result of one client's procedure calls.
  *
@@ -13,10 +14,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record CallResult(List<byte[]> replies, @Nullable Commit commit) {
 
-/**
- * A transaction that may also hold the writes of other clients.
- *
- * @param own the commands of this client
- */
-public record Commit(ServiceTransaction transaction, Outcome outcome, List<Command> own) {}
+    /**
+     * A transaction that may also hold the writes of other clients.
+     *
+     * @param own the commands of this client
+     */
+    public record Commit(ServiceTransaction transaction, Outcome outcome, List<Command> own) {}
 }

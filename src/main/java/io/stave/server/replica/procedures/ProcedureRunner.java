@@ -139,10 +139,10 @@ public final class ProcedureRunner implements AutoCloseable {
         // The draft's counts before the first call.
         private int effectsBefore;
         private int expiriesBefore;
-private int commandsBefore;
+        private int commandsBefore;
 
-/** The end of the calls' commands in the draft if they set an expiry; otherwise 0. */
-private int commandsAfter;
+        /** The end of the calls' commands in the draft if they set an expiry; otherwise 0. */
+        private int commandsAfter;
 
         ClientCalls(Procedure served, List<Call> calls, Shard shard) {
             this.served = served;
@@ -173,7 +173,7 @@ private int commandsAfter;
             if (results.isEmpty() && call.id() != 0) {
                 effectsBefore = draft.effects();
                 expiriesBefore = draft.expiries();
-commandsBefore = draft.commands();
+                commandsBefore = draft.commands();
                 List<byte[]> earlier = CallReceipt.find(call.id(), draft);
                 if (earlier != null) {
                     isReplayed = results.addAll(earlier);
@@ -194,17 +194,24 @@ commandsBefore = draft.commands();
         /** Ends the run. A receipt is needed if the calls had effects, or if an earlier attempt still might. */
         void endRun(TransactionDraft draft) {
             Call first = calls.get(0);
-commandsAfter = draft.expiries() > expiriesBefore ? draft.commands() : 0;
+            commandsAfter = draft.expiries() > expiriesBefore ? draft.commands() : 0;
             if (first.id() != 0 && !isReplayed && (first.isRepeated() || draft.effects() > effectsBefore)) {
                 CallReceipt.keep(first.id(), results, draft.expiries() > expiriesBefore, draft);
             }
         }
 
         void complete(ServiceTransaction transaction, Outcome outcome) {
-done.complete(new CallResult(List.copyOf(results), commandsAfter == 0 ? null : new CallResult.Commit(transaction, outcome, transaction.commands().subList(commandsBefore, commandsAfter))));
-}
+            done.complete(new CallResult(
+                    List.copyOf(results),
+                    commandsAfter == 0
+                            ? null
+                            : new CallResult.Commit(
+                                    transaction,
+                                    outcome,
+                                    transaction.commands().subList(commandsBefore, commandsAfter))));
+        }
 
-void again(@Nullable NamespacedKey changed) {
+        void again(@Nullable NamespacedKey changed) {
             if (++times == MAX_ATTEMPTS) {
                 done.completeExceptionally(busy("the keys that the script reads keep changing"));
                 return;
@@ -342,7 +349,10 @@ void again(@Nullable NamespacedKey changed) {
                 } else if (failure != null && locks.size() > 1 && !isUnknown(failure)) {
                     all.forEach(running -> running.separate = true);
                     again(null);
-                } else if (failure != null) { fail(failure); } else { complete(draft, transaction, outcome);
+                } else if (failure != null) {
+                    fail(failure);
+                } else {
+                    complete(draft, transaction, outcome);
                 }
             });
         }
@@ -358,15 +368,17 @@ void again(@Nullable NamespacedKey changed) {
         }
 
         private void complete(TransactionDraft draft, ServiceTransaction transaction, Outcome outcome) {
-try { draft.runAfterwards(); } finally {
-locks.forEach(Lock::end);
-all.forEach(running -> running.complete(transaction, outcome));
-}
-}
+            try {
+                draft.runAfterwards();
+            } finally {
+                locks.forEach(Lock::end);
+                all.forEach(running -> running.complete(transaction, outcome));
+            }
+        }
 
-private void fail(Throwable failure) {
-locks.forEach(Lock::end);
-all.forEach(running -> running.done.completeExceptionally(ServiceException.cause(failure)));
-}
+        private void fail(Throwable failure) {
+            locks.forEach(Lock::end);
+            all.forEach(running -> running.done.completeExceptionally(ServiceException.cause(failure)));
+        }
     }
 }

@@ -1,21 +1,19 @@
 package io.stave.server.cluster.route;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.BytesValue;
-import io.stave.server.cluster.wire.LateResponseException;
-import io.stave.server.replica.procedures.CallResult;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.UnaryOperator;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.BytesValue;
 import io.stave.server.cluster.TestNodes;
 import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.group.Proposal;
 import io.stave.server.cluster.machine.NodeHost;
+import io.stave.server.cluster.wire.LateResponseException;
+import io.stave.server.replica.procedures.CallResult;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Add;
@@ -37,7 +35,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -76,7 +76,9 @@ class ProcedureClientTest extends TestNodes {
                 });
         return new String(
                 ProcedureClient.callOnce(() -> losing, List.of(call), deadline())
-                        .join().replies().get(0),
+                        .join()
+                        .replies()
+                        .get(0),
                 UTF_8);
     }
 
@@ -169,39 +171,48 @@ class ProcedureClientTest extends TestNodes {
         assertEquals("1", new String(get(lock).bytes(), UTF_8));
     }
 
-/** Forwards a script that sets a TTL. Its reply passes through {@code inTransit} and arrives late. */
-private CompletableFuture<CallResult> lockWithLateReply(NamespacedKey lock, UnaryOperator<ByteString> inTransit) {
-ShardClient late = new ShardClient((to, request, millis, callback) -> {
-var unused = ProcedureClient.handle(home, ((BytesValue) request).getValue().substring(ShardClient.HEADER_BYTES))
-.thenApplyAsync(inTransit).thenAccept(reply -> callback.accept(null, new LateResponseException(BytesValue.of(reply))));
-}, home.client().group());
-Call takes = count(lock, new SetExpiry(lock, Command.in(60_000), SetExpiry.When.ALWAYS));
-return new ProcedureClient(late, home.leader(), () -> home.member().leader()).call(List.of(new Call(takes.keys(), takes.request(), false, lock.hashCode(), false)), deadline());
-}
+    /** Forwards a script that sets a TTL. Its reply passes through {@code inTransit} and arrives late. */
+    private CompletableFuture<CallResult> lockWithLateReply(NamespacedKey lock, UnaryOperator<ByteString> inTransit) {
+        ShardClient late = new ShardClient(
+                (to, request, millis, callback) -> {
+                    var unused = ProcedureClient.handle(
+                                    home, ((BytesValue) request).getValue().substring(ShardClient.HEADER_BYTES))
+                            .thenApplyAsync(inTransit)
+                            .thenAccept(
+                                    reply -> callback.accept(null, new LateResponseException(BytesValue.of(reply))));
+                },
+                home.client().group());
+        Call takes = count(lock, new SetExpiry(lock, Command.in(60_000), SetExpiry.When.ALWAYS));
+        return new ProcedureClient(late, home.leader(), () -> home.member().leader())
+                .call(List.of(new Call(takes.keys(), takes.request(), false, lock.hashCode(), false)), deadline());
+    }
 
-@Test
-void lateReplyRenewsTheTtlOfAScript() {
-NamespacedKey lock = key("renewed");
-AtomicLong written = new AtomicLong();
-CallResult result = lockWithLateReply(lock, reply -> {
-written.set(get(lock).version());
-return reply;
-}).join();
-assertEquals("1", new String(result.replies().get(0), UTF_8));
-assertEquals("1", new String(get(lock).bytes(), UTF_8));
-assertTrue(get(lock).version() > written.get());
-}
+    @Test
+    void lateReplyRenewsTheTtlOfAScript() {
+        NamespacedKey lock = key("renewed");
+        AtomicLong written = new AtomicLong();
+        CallResult result = lockWithLateReply(lock, reply -> {
+                    written.set(get(lock).version());
+                    return reply;
+                })
+                .join();
+        assertEquals("1", new String(result.replies().get(0), UTF_8));
+        assertEquals("1", new String(get(lock).bytes(), UTF_8));
+        assertTrue(get(lock).version() > written.get());
+    }
 
-@Test
-void lateReplyIsNotAcknowledgedIfTheLockHasExpiredOrTheLeaderReportsNoTtls() {
-UnaryOperator<ByteString> expires = reply -> {
-monotonicOffsetNanos += TimeUnit.SECONDS.toNanos(61);
-return reply;
-};
-UnaryOperator<ByteString> earlierRelease = reply -> reply.substring(0, 1 + 4 + 4 + 1);
-for (var inTransit : List.of(expires, earlierRelease)) {
-Throwable failure = assertThrows(CompletionException.class, lockWithLateReply(key("lost" + inTransit), inTransit)::join);
-assertEquals(LeaderClient.notRenewed().getMessage(), failure.getCause().getMessage());
-}
-}
+    @Test
+    void lateReplyIsNotAcknowledgedIfTheLockHasExpiredOrTheLeaderReportsNoTtls() {
+        UnaryOperator<ByteString> expires = reply -> {
+            monotonicOffsetNanos += TimeUnit.SECONDS.toNanos(61);
+            return reply;
+        };
+        UnaryOperator<ByteString> earlierRelease = reply -> reply.substring(0, 1 + 4 + 4 + 1);
+        for (var inTransit : List.of(expires, earlierRelease)) {
+            Throwable failure = assertThrows(
+                    CompletionException.class, lockWithLateReply(key("lost" + inTransit), inTransit)::join);
+            assertEquals(
+                    LeaderClient.notRenewed().getMessage(), failure.getCause().getMessage());
+        }
+    }
 }

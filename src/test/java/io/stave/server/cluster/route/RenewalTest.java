@@ -121,11 +121,11 @@ class RenewalTest {
         assertNull(plain.withoutSuperseded(absent(0), 5_000));
     }
 
-@Test
-void ttlThatTheSameTransactionRemovedIsNotRenewed() {
-assertNull(Renewal.of(of(put(1, SECOND), put(1, Value.NEVER)), done(2)));
-assertNull(Renewal.of(of(put(1, SECOND), new SetExpiry(key(1), Value.NEVER, SetExpiry.When.ALWAYS)), done(2)));
-assertNull(Renewal.of(of(put(1, SECOND), new Command.Copy(key(2), key(1), true, false)), done(2)));
-assertNotNull(Renewal.of(of(put(1, SECOND), put(1, Command.KEEP_EXPIRY), new Command.Add(key(1), 1)), done(3)));
-}
+    @Test
+    void ttlThatTheSameTransactionRemovedIsNotRenewed() {
+        assertNull(Renewal.of(of(put(1, SECOND), put(1, Value.NEVER)), done(2)));
+        assertNull(Renewal.of(of(put(1, SECOND), new SetExpiry(key(1), Value.NEVER, SetExpiry.When.ALWAYS)), done(2)));
+        assertNull(Renewal.of(of(put(1, SECOND), new Command.Copy(key(2), key(1), true, false)), done(2)));
+        assertNotNull(Renewal.of(of(put(1, SECOND), put(1, Command.KEEP_EXPIRY), new Command.Add(key(1), 1)), done(3)));
+    }
 }
