@@ -164,18 +164,17 @@ public final class LocalReplica extends AbstractReplica {
 
     /** {@return the version under which clients know a change of the store} */
     public long version(Change change) {
-        if (versionOffset == 0) {
-            return change.version();
+        long assigned = versionOffset + change.version();
+        if (versionOffset == 0 || change.deleted() || change.version() > openedAt) {
+            return assigned;
         }
         // A record from the cluster has its own version.
-        Long stored = change.deleted() || change.version() > openedAt
-                ? null
-                : store.<@Nullable Long>read(
-                        change.key(),
-                        (value, version) -> version == change.version()
-                                ? ValueCodec.decode(value, version).version()
-                                : null);
-        return stored == null ? versionOffset + change.version() : stored;
+        Long stored = store.read(
+                change.key(),
+                (value, version) -> version == change.version()
+                        ? ValueCodec.decode(value, version).version()
+                        : assigned);
+        return stored == null ? assigned : stored;
     }
 
     /**
