@@ -133,7 +133,7 @@ public abstract class TestNodes {
             }
 
             @Override
-            public Stave open(Path path, Options options) {
+            public Stave openReplica(Path path, Options options) {
                 return openStore(path, options);
             }
         };

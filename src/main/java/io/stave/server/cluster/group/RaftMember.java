@@ -151,7 +151,7 @@ public final class RaftMember implements AutoCloseable {
         NodeImpl node = null;
         try {
             replica = new Replica(
-                    options -> Stave.open(
+                    options -> context.node().machine().openReplica(
                             ReplicaStateMachine.data(root), context.node().withCompression(options.listener(listener))),
                     log,
                     context.node().workers(),
