@@ -18,11 +18,16 @@ import org.jspecify.annotations.Nullable;
 /** Writes one output segment of a merge and collects its hint entries. Not thread-safe. */
 final class MergeOutput implements Closeable {
 
-    private final DiskSpace space;
+    /**
+ * The log's fsyncs queue behind an output's, so a whole segment at once would stall durable writes for 100 ms or more. Much smaller steps would delay enough groups to raise the 99th percentile.
+ */
+static final int BYTES_PER_SYNC = 16 << 20;
+
+private final DiskSpace space;
     private final OutputBudget budget;
     private final SegmentWriter segment;
     private final HintBuffer hint;
-    private long hintBytes;
+    private long unsynced; private long hintBytes;
     private long records;
     private boolean distinctKeys = true;
 
@@ -58,7 +63,7 @@ final class MergeOutput implements Closeable {
         int bytes = copies.remaining();
         budget.reserve(bytes);
         file.write(copies, position);
-        space.round().copied(bytes);
+        space.round().copied(bytes); unsynced += bytes; if (unsynced >= BYTES_PER_SYNC) { unsynced = 0; file.force(); }
     }
 
     long length() {
