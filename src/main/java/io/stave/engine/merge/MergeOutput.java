@@ -19,15 +19,17 @@ import org.jspecify.annotations.Nullable;
 final class MergeOutput implements Closeable {
 
     /**
- * The log's fsyncs queue behind an output's, so a whole segment at once would stall durable writes for 100 ms or more. Much smaller steps would delay enough groups to raise the 99th percentile.
- */
-static final int BYTES_PER_SYNC = 16 << 20;
+     * The log's fsyncs queue behind an output's, so a whole segment at once would stall durable writes for 100 ms or
+     * more. Much smaller steps would delay enough groups to raise the 99th percentile.
+     */
+    static final int BYTES_PER_SYNC = 16 << 20;
 
-private final DiskSpace space;
+    private final DiskSpace space;
     private final OutputBudget budget;
     private final SegmentWriter segment;
     private final HintBuffer hint;
-    private long unsynced; private long hintBytes;
+    private long unsynced;
+    private long hintBytes;
     private long records;
     private boolean distinctKeys = true;
 
@@ -63,7 +65,12 @@ private final DiskSpace space;
         int bytes = copies.remaining();
         budget.reserve(bytes);
         file.write(copies, position);
-        space.round().copied(bytes); unsynced += bytes; if (unsynced >= BYTES_PER_SYNC) { unsynced = 0; file.force(); }
+        space.round().copied(bytes);
+        unsynced += bytes;
+        if (unsynced >= BYTES_PER_SYNC) {
+            unsynced = 0;
+            file.force();
+        }
     }
 
     long length() {

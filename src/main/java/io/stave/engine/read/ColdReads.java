@@ -37,13 +37,17 @@ final class ColdReads {
 
     static final int COLD_SAMPLE_PERIOD = 17;
 
-/**
- * The period for a reader that has had misses before. Merges move its hot set, so misses return in bursts, and about one period of them become page faults before a sample notices. The readahead of 257 would evict the hot set.
- */
-static final int ALERT_SAMPLE_PERIOD = 31;
+    /**
+     * The period for a reader that has had misses before. Merges move its hot set, so misses return in bursts, and
+     * about one period of them become page faults before a sample notices. The readahead of 257 would evict the hot
+     * set.
+     */
+    static final int ALERT_SAMPLE_PERIOD = 31;
 
-/** How many samples use that period after the last miss: 16 million reads, which outlast the pause between merges. */
-static final int ALERT_SAMPLES = 1 << 19;
+    /**
+     * How many samples use that period after the last miss: 16 million reads, which outlast the pause between merges.
+     */
+    static final int ALERT_SAMPLES = 1 << 19;
 
     /** Unchecked records count as cold if at least this many of the last 32 checked ones were. */
     static final int COLD_THRESHOLD = 8;
@@ -81,7 +85,8 @@ static final int ALERT_SAMPLES = 1 << 19;
     // The fields of a stripe. HISTORY has one bit per check, set if the record was cold.
     private static final int UNTIL_CHECK = PADDING;
     private static final int CHECKS_LEFT = PADDING + 1;
-    private static final int HISTORY = PADDING + 2; private static final int ALERT_SAMPLES_LEFT = PADDING + 3;
+    private static final int HISTORY = PADDING + 2;
+    private static final int ALERT_SAMPLES_LEFT = PADDING + 3;
 
     /** Allocated on first use, since most of a process's many stores are read by few threads. */
     private final int[][] stripes = new int[STRIPES][];
@@ -151,14 +156,20 @@ static final int ALERT_SAMPLES = 1 << 19;
         int history = stripe[HISTORY] << 1 | (cold ? 1 : 0);
         stripe[CHECKS_LEFT] = checks;
         stripe[HISTORY] = history;
-        if (cold && !mapping.estimatesResidency()) { stripe[ALERT_SAMPLES_LEFT] = ALERT_SAMPLES; }
-stripe[UNTIL_CHECK] = oftenCold(history) ? COLD_SAMPLE_PERIOD : checks > 0 ? 1 : nextSample(stripe);
-return cold; }
+        if (cold && !mapping.estimatesResidency()) {
+            stripe[ALERT_SAMPLES_LEFT] = ALERT_SAMPLES;
+        }
+        stripe[UNTIL_CHECK] = oftenCold(history) ? COLD_SAMPLE_PERIOD : checks > 0 ? 1 : nextSample(stripe);
+        return cold;
+    }
 
-private static int nextSample(int[] stripe) {
-if (stripe[ALERT_SAMPLES_LEFT] == 0) { return SAMPLE_PERIOD; }
-stripe[ALERT_SAMPLES_LEFT]--;
-return ALERT_SAMPLE_PERIOD; }
+    private static int nextSample(int[] stripe) {
+        if (stripe[ALERT_SAMPLES_LEFT] == 0) {
+            return SAMPLE_PERIOD;
+        }
+        stripe[ALERT_SAMPLES_LEFT]--;
+        return ALERT_SAMPLE_PERIOD;
+    }
 
     /** Reads a cold range. Returns its bytes, or null if the caller must take them from the mapping. */
     byte @Nullable [] fetch(Mapping mapping, int offset, int length) {

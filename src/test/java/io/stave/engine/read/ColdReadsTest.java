@@ -113,7 +113,8 @@ class ColdReadsTest {
         pages.residencyChecks = 0;
         read(times);
         assertEquals(times, pages.residencyChecks);
-        read(times == 0 || pages.estimated ? ColdReads.SAMPLE_PERIOD : ColdReads.ALERT_SAMPLE_PERIOD); assertTrue(pages.residencyChecks <= times + 1, () -> (pages.residencyChecks - times) + " more");
+        read(times == 0 || pages.estimated ? ColdReads.SAMPLE_PERIOD : ColdReads.ALERT_SAMPLE_PERIOD);
+        assertTrue(pages.residencyChecks <= times + 1, () -> (pages.residencyChecks - times) + " more");
     }
 
     private void readUntilOneIsFoundCold() {
@@ -132,20 +133,21 @@ class ColdReadsTest {
         assertResidencyChecks(ColdReads.MAX_CHECKS);
     }
 
-    @Test void readerWithEarlierMissesSamplesMoreOftenForALimitedTime() {
-read(ColdReads.FIRST_CHECKS);
-readUntilOneIsFoundCold();
-pages.resident = true;
-read(ColdReads.MAX_CHECKS);
+    @Test
+    void readerWithEarlierMissesSamplesMoreOftenForALimitedTime() {
+        read(ColdReads.FIRST_CHECKS);
+        readUntilOneIsFoundCold();
+        pages.resident = true;
+        read(ColdReads.MAX_CHECKS);
 
-pages.residencyChecks = 0;
-read(ColdReads.ALERT_SAMPLES * ColdReads.ALERT_SAMPLE_PERIOD);
-assertEquals(ColdReads.ALERT_SAMPLES, pages.residencyChecks);
-read(10 * ColdReads.SAMPLE_PERIOD);
-assertEquals(ColdReads.ALERT_SAMPLES + 10, pages.residencyChecks);
-}
+        pages.residencyChecks = 0;
+        read(ColdReads.ALERT_SAMPLES * ColdReads.ALERT_SAMPLE_PERIOD);
+        assertEquals(ColdReads.ALERT_SAMPLES, pages.residencyChecks);
+        read(10 * ColdReads.SAMPLE_PERIOD);
+        assertEquals(ColdReads.ALERT_SAMPLES + 10, pages.residencyChecks);
+    }
 
-@Test
+    @Test
     void eachCacheMissAddsAFixedNumberOfResidencyChecks() {
         pages.resident = false;
         read(3);

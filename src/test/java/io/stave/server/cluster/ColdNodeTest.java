@@ -62,8 +62,10 @@ class ColdNodeTest extends TestNodes {
             // One thread starts all reads, like an event loop.
             var started = CompletableFuture.supplyAsync(() -> List.of(
                     node.get(key("cold"), level),
-                    node.execute(ServiceTransaction.of(get), level).thenApply(found -> found.result().value()),
-                    node.execute(new ServiceTransaction(List.of(get, get), List.of(), false, null), level).thenApply(found -> found.results().get(1).value())));
+                    node.execute(ServiceTransaction.of(get), level)
+                            .thenApply(found -> found.result().value()),
+                    node.execute(new ServiceTransaction(List.of(get, get), List.of(), false, null), level)
+                            .thenApply(found -> found.results().get(1).value())));
             gate.awaitArrivals(1 + 1 + 2);
             assertEquals(1, node.get(key("other"), level).get().bytes().length);
             gate.open();

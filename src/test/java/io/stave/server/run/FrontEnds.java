@@ -85,6 +85,10 @@ public final class FrontEnds implements AutoCloseable {
         return httpPort;
     }
 
+    public int redisPort() {
+        return redisPort;
+    }
+
     /** The memory budget of the connections. */
     public MemoryBudget memory() {
         return memory;

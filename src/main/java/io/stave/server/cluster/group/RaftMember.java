@@ -10,7 +10,6 @@ import com.alipay.sofa.jraft.core.State;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.option.BootstrapOptions;
 import io.stave.DiskRoom;
-import io.stave.Stave;
 import io.stave.StoreHealth;
 import io.stave.StoreListener;
 import io.stave.server.cluster.wire.PeerNetwork;
@@ -151,8 +150,11 @@ public final class RaftMember implements AutoCloseable {
         NodeImpl node = null;
         try {
             replica = new Replica(
-                    options -> context.node().machine().openReplica(
-                            ReplicaStateMachine.data(root), context.node().withCompression(options.listener(listener))),
+                    options -> context.node()
+                            .machine()
+                            .openReplica(
+                                    ReplicaStateMachine.data(root),
+                                    context.node().withCompression(options.listener(listener))),
                     log,
                     context.node().workers(),
                     context.node().quotas());

@@ -45,8 +45,10 @@ public interface NodeHost {
         return Stave.open(directory, options);
     }
 
-/** Opens a replica's data store. Logs and hand-offs use {@link #open}. */
-default Stave openReplica(Path directory, Options options) { return Stave.open(directory, options); }
+    /** Opens a replica's data store. Logs and hand-offs use {@link #open}. */
+    default Stave openReplica(Path directory, Options options) {
+        return Stave.open(directory, options);
+    }
 
     /** The real host, with the disk that holds {@code directory}. */
     static NodeHost of(Path directory) {

@@ -223,11 +223,11 @@ public final class KeyspaceNotifier {
         } else if (command instanceof DeleteFields) {
             emit(HASH, "hdel", key);
             if (service != null) {
-                var unused = service.get(key, Consistency.ONE).thenAccept(value -> {
-                    if (value == null) {
-                        emit(GENERIC, "del", key); // its last field was removed
-                    }
-                });
+                // A read that has to wait for the disk has found a record.
+                var read = service.get(key, Consistency.ONE);
+                if (read.isDone() && read.join() == null) {
+                    emit(GENERIC, "del", key); // its last field was removed
+                }
             }
         }
     }
