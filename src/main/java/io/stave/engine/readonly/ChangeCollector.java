@@ -54,7 +54,7 @@ final class ChangeCollector {
     private final Location current = new Location();
 
     /** Throws {@link TooManyChanges} at once if the segments that are gone appear to hold too many keys. */
-    ChangeCollector(KeyHash hash, ReadPath reads, ReadView view, List<Segment> gone, RefreshOverlay overlay) {
+    ChangeCollector(KeyHash hash, ReadPath reads, SecondaryView view, List<Segment> gone, RefreshOverlay overlay) {
         this.hash = hash;
         this.reads = reads;
         this.overlay = overlay;

@@ -30,7 +30,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds a {@link ReadView} from scratch while a writer may be active. It is the read-only counterpart of
+ * Builds a {@link SecondaryView} from scratch while a writer may be active. It is the read-only counterpart of
  * {@link Recovery}.
  *
  * <p>It first maps all segments and finds the end of the log, which is quick. If a merge deletes a segment during that
@@ -122,7 +122,7 @@ final class FullRefresh {
      *
      * @throws io.stave.CorruptionException if synced data is corrupt
      */
-    ReadView load(ProgressMeter progress) throws IOException {
+    SecondaryView load(ProgressMeter progress) throws IOException {
         KeydirMemory memory = new KeydirMemory(directory, retire);
         // Read-only stores always use the compact keydir, regardless of the writer's choice.
         KeydirLoad.Settings loading = new KeydirLoad.Settings(new CompactKeydirFactory(memory), retire, settings);
@@ -136,7 +136,7 @@ final class FullRefresh {
             load.attach(segments);
             long version =
                     segments.stream().mapToLong(Segment::maxSequence).max().orElse(0);
-            return new ReadView(
+            return new SecondaryView(
                     manifest, memory, load, new LiveSegments(segments), List.copyOf(unsealedSegments), version);
         } catch (IOException | RuntimeException | Error e) {
             load.abandon();
@@ -146,8 +146,8 @@ final class FullRefresh {
     }
 
     /** Like {@link #load}, but also waits for a deferred load. */
-    ReadView loadFully() throws IOException {
-        ReadView view = load(new ProgressMeter(RecoveryProgress.NONE));
+    SecondaryView loadFully() throws IOException {
+        SecondaryView view = load(new ProgressMeter(RecoveryProgress.NONE));
         try {
             view.load().start(failure -> {});
             view.load().await();
@@ -193,7 +193,7 @@ final class FullRefresh {
     }
 
     /** Returns the report for the initial open. Only writers seal, truncate or delete, so those fields are empty. */
-    RecoveryReport report(ReadView view, Duration duration) {
+    RecoveryReport report(SecondaryView view, Duration duration) {
 
         return new RecoveryReport(
                 duration,

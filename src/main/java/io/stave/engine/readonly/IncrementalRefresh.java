@@ -24,7 +24,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Advances a {@link ReadView} by reading only what is new: the rest of the log, and the outputs of merges. This applies
+ * Advances a {@link SecondaryView} by reading only what is new: the rest of the log, and the outputs of merges. This applies
  * if the store descends from the state that the view shows.
  *
  * <p>{@link #plan} only reads. {@link #apply} then publishes all changes atomically.
@@ -35,7 +35,7 @@ final class IncrementalRefresh {
     private final KeyHash hash;
     private final LogTailer log;
     private final ReadPath reads;
-    private final ReadView view;
+    private final SecondaryView view;
     private final Manifest manifest;
     private final Map<Long, ListedSegment> listed;
 
@@ -56,7 +56,7 @@ final class IncrementalRefresh {
     private record Step(Tail tail, long firstSequence, long lastSequence, long tombstoneBytes) {}
 
     IncrementalRefresh(
-            StoreDirectory directory, KeyHash hash, LogTailer log, ReadPath reads, ReadView view, Manifest manifest) {
+            StoreDirectory directory, KeyHash hash, LogTailer log, ReadPath reads, SecondaryView view, Manifest manifest) {
         this.directory = directory;
         this.hash = hash;
         this.log = log;
@@ -219,7 +219,7 @@ final class IncrementalRefresh {
      *
      * @param retire runs a task once all current readers have left; used to release replaced mappings
      */
-    ReadView apply(Consumer<Runnable> retire) {
+    SecondaryView apply(Consumer<Runnable> retire) {
         long version = view.version();
         // Until the keydir is updated, ordered reads need the keys of both inputs and outputs.
         for (Segment segment : added) {
@@ -242,7 +242,7 @@ final class IncrementalRefresh {
             removeGone(retire);
             updateSegmentStates();
         }
-        return new ReadView(manifest, view.memory(), view.load(), view.segments(), unsealed(), version);
+        return new SecondaryView(manifest, view.memory(), view.load(), view.segments(), unsealed(), version);
     }
 
     private void removeGone(Consumer<Runnable> retire) {

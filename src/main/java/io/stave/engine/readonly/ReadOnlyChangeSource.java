@@ -33,7 +33,7 @@ final class ReadOnlyChangeSource implements ChangeSource {
 
     @Override
     public DurableState now() {
-        ReadView view = store.view();
+        SecondaryView view = store.view();
         return new DurableState(
                 view.version(),
                 view.listed().stream()
@@ -54,7 +54,7 @@ final class ReadOnlyChangeSource implements ChangeSource {
 
     @Override
     public long visible() {
-        ReadView view = store.view();
+        SecondaryView view = store.view();
         return Math.max(view.version(), view.manifest().history().last());
     }
 

@@ -28,7 +28,7 @@ final class ReadViewWalk implements StoredRecord {
 
     private final KeyHash hash;
     private final ExpiryClock clock;
-    private final ReadView view;
+    private final SecondaryView view;
     private final ReadPath reads;
     private final BlobFiles blobs;
 
@@ -42,7 +42,7 @@ final class ReadViewWalk implements StoredRecord {
     private RecordCursor record;
 
     @SuppressWarnings("NullAway.Init") // set before the first record is visited
-    ReadViewWalk(KeyHash hash, ExpiryClock clock, ReadView view, ReadPath reads, BlobFiles blobs) {
+    ReadViewWalk(KeyHash hash, ExpiryClock clock, SecondaryView view, ReadPath reads, BlobFiles blobs) {
 
         this.reads = reads;
         this.blobs = blobs;

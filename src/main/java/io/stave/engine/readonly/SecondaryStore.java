@@ -43,7 +43,7 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * A read-only store that follows a live writer, like a RocksDB secondary instance. It exposes a succession of
- * {@link ReadView}s.
+ * {@link SecondaryView}s.
  *
  * <pre>
  *   readers ──▶ reads ──▶ view: overlay, keydir, segments (mapped)
@@ -80,7 +80,7 @@ public final class SecondaryStore {
     private final EngineSettings settings;
 
     private final ReentrantLock refreshLock = new ReentrantLock();
-    private volatile ReadView view;
+    private volatile SecondaryView view;
 
     /** The view contains every change after this version. Raised before the view is published. */
     private volatile long completeFrom;
@@ -109,7 +109,7 @@ public final class SecondaryStore {
             Reclaimer reclaimer,
             ReaderEpoch epoch,
             LogTailer log,
-            ReadView view,
+            SecondaryView view,
             ExpiryClock clock,
             EngineSettings settings) {
         this.directory = directory;
@@ -187,7 +187,7 @@ public final class SecondaryStore {
                     return pinned;
                 });
                 progress.end();
-                ReadView view = includeDroppedDeletes(load.load(progress));
+                SecondaryView view = includeDroppedDeletes(load.load(progress));
                 mappedSegments.keepMapped(view.mappings());
                 view.load().opened(load.report(view, Duration.ofNanos(System.nanoTime() - started)));
                 SecondaryStore store = new SecondaryStore(
@@ -275,7 +275,7 @@ public final class SecondaryStore {
         try {
             ensureOpen();
             checkNotInWalk();
-            ReadView shown = view;
+            SecondaryView shown = view;
             try (MappedSegments mappedSegments = new MappedSegments(directory)) {
                 return refresh(shown, mappedSegments);
             }
@@ -286,7 +286,7 @@ public final class SecondaryStore {
         }
     }
 
-    private boolean refresh(ReadView shown, MappedSegments mappedSegments) throws IOException {
+    private boolean refresh(SecondaryView shown, MappedSegments mappedSegments) throws IOException {
         Manifest latest =
                 ManifestFile.isCurrent(directory, shown.manifest()) ? shown.manifest() : ManifestFile.read(directory);
         try {
@@ -298,7 +298,7 @@ public final class SecondaryStore {
         }
     }
 
-    private PreparedRefresh plan(ReadView shown, Manifest manifest, MappedSegments mappedSegments) throws IOException {
+    private PreparedRefresh plan(SecondaryView shown, Manifest manifest, MappedSegments mappedSegments) throws IOException {
         if (!halfRefreshed) {
             IncrementalRefresh refresh = new IncrementalRefresh(directory, hash, log, reads, shown, manifest);
             if (refresh.plan(mappedSegments)) {
@@ -338,8 +338,8 @@ public final class SecondaryStore {
         return refresh.hasChanges() || view.version() != before;
     }
 
-    private boolean replace(ReadView shown, ReadView loaded) {
-        ReadView next = includeDroppedDeletes(loaded).withMinVersion(shown.version());
+    private boolean replace(SecondaryView shown, SecondaryView loaded) {
+        SecondaryView next = includeDroppedDeletes(loaded).withMinVersion(shown.version());
         completeFrom = completeFrom(next);
         reads.publish(new ReadPath.View(null, next.keydir(), next.segments()));
         view = next;
@@ -358,13 +358,13 @@ public final class SecondaryStore {
      * Raises the view's version to that of the latest tombstone dropped by a merge, if known. A caller that has read
      * the whole view could otherwise not resume the change feed from its version.
      */
-    private static ReadView includeDroppedDeletes(ReadView loaded) {
+    private static SecondaryView includeDroppedDeletes(SecondaryView loaded) {
         RetentionState retention = loaded.manifest().retention();
         return retention == null ? loaded : loaded.withMinVersion(retention.from());
     }
 
     /** Older releases do not record what they dropped, so assume anything up to the current version. */
-    private static long completeFrom(ReadView loaded) {
+    private static long completeFrom(SecondaryView loaded) {
         RetentionState retention = loaded.manifest().retention();
         return retention == null ? loaded.version() : retention.from();
     }
@@ -375,7 +375,7 @@ public final class SecondaryStore {
     }
 
     /** The current view. */
-    ReadView view() {
+    SecondaryView view() {
         ensureOpen();
         return view;
     }
@@ -429,7 +429,7 @@ public final class SecondaryStore {
 
     public Stats peekStats() {
         ensureOpen();
-        ReadView shown = view;
+        SecondaryView shown = view;
         return stats.of(shown.keydir(), shown.segments(), shown.version());
     }
 

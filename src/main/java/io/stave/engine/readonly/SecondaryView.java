@@ -27,7 +27,7 @@ import java.util.Set;
  * @param unsealed the unsealed segments in id order, including those with nothing visible yet
  * @param version the highest version among the records
  */
-record ReadView(
+record SecondaryView(
         Manifest manifest,
         KeydirMemory memory,
         KeydirLoad load,
@@ -36,7 +36,7 @@ record ReadView(
         List<UnsealedSegment> unsealed,
         long version) {
 
-    ReadView(
+    SecondaryView(
             Manifest manifest,
             KeydirMemory memory,
             KeydirLoad load,
@@ -50,8 +50,8 @@ record ReadView(
      * Returns this view with a version of at least {@code shown}. The version must not go backward when a merge drops
      * the newest record.
      */
-    ReadView withMinVersion(long shown) {
-        return new ReadView(manifest, memory, load, segments, listed, unsealed, Math.max(version, shown));
+    SecondaryView withMinVersion(long shown) {
+        return new SecondaryView(manifest, memory, load, segments, listed, unsealed, Math.max(version, shown));
     }
 
     KeyDirectory keydir() {
@@ -75,7 +75,7 @@ record ReadView(
     }
 
     /** The mappings that {@code next} does not use. */
-    List<Mapping> mappingsWithout(ReadView next) {
+    List<Mapping> mappingsWithout(SecondaryView next) {
         Set<Mapping> used = Collections.newSetFromMap(new IdentityHashMap<>());
         used.addAll(next.mappings());
         return mappings().stream().filter(mapping -> !used.contains(mapping)).toList();
