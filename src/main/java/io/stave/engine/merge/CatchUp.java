@@ -39,7 +39,10 @@ public final class CatchUp {
     /** It also does when the new segments make up 1/N of the store. */
     private static final int BYTES_DIVISOR = 16;
 
-    /** A process counts as long-lived this long after its first merge pass. */
+    /** Either takes this many processes, so that the restart of one busy process stays quick. */
+static final int MIN_PROCESSES = 4;
+
+/** A process counts as long-lived this long after its first merge pass. */
     private static final long LONG_LIVED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final WriteContext store;
@@ -80,10 +83,7 @@ public final class CatchUp {
      */
     public void atOpen(boolean undecided) {
         try {
-            long sequence = store.segments().list().stream()
-                    .mapToLong(Segment::maxSequence)
-                    .max()
-                    .orElse(0);
+            long sequence = store.manifestEditor().history().last();
             Backlog found = read();
             if (found != null && isOverdue(found)) {
                 if (run()) {
@@ -114,8 +114,9 @@ public final class CatchUp {
                 newSegments++;
             }
         }
-        return newSegments >= MAX_SEGMENTS
-                || newBytes >= Math.max(total / BYTES_DIVISOR, store.sizing().now())
+        boolean large = newSegments >= MAX_SEGMENTS || newBytes >= Math.max(total / BYTES_DIVISOR, store.sizing().now());
+int earlierProcesses = store.manifestEditor().history().epochsAfter(backlog.sequence) - 1;
+return (large && earlierProcesses >= MIN_PROCESSES)
                 || store.space().pressure() != DiskPressure.NONE
                 || (backlog.awaitsWindow && merges.untilAllowed() == 0);
     }

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests stores whose processes exit before their background work is done. */
 @ExtendWith(QuietLog.class)
-class CatchUpTest {
+class ShortLivedProcessesTest {
 
     /** So slow that no background round ever ends. */
     private static final MergePolicy STALLED = MergePolicy.automatic().bytesPerSecond(1);
@@ -41,7 +41,7 @@ class CatchUpTest {
     private static final Options OPTIONS =
             Options.defaults().durability(Durability.OS).mergePolicy(STALLED);
     private static final int RUNS = 3 * CatchUp.MAX_SEGMENTS;
-    private static final int VALUE_LENGTH = 100_000;
+    private static final int VALUE_LENGTH = 25_000;
     private static final byte[] KEY = {1};
 
     @TempDir
@@ -50,7 +50,8 @@ class CatchUpTest {
     private void run(Options options, int times, int valueLength) {
         for (int i = 0; i < times; i++) {
             try (Stave store = Stave.open(path, options)) {
-                store.put(KEY, new byte[valueLength]);
+                // Several records, because a close cancels a round only between two.
+for (int put = 0; put < 4; put++) { store.put(KEY, new byte[valueLength]); }
             }
         }
     }
@@ -75,10 +76,21 @@ class CatchUpTest {
     void largeWritesAreMergedAfterFewRuns() {
         run(OPTIONS.segmentLength(256 << 10), CatchUp.MAX_SEGMENTS, VALUE_LENGTH);
 
-        assertTrue(segments() <= 6, segments() + " segments");
+        assertTrue(segments() <= 2 * CatchUp.MIN_PROCESSES, segments() + " segments");
     }
 
     @Test
+void restartOfOneBusyProcessDoesNotCatchUp() {
+run(OPTIONS, 4, VALUE_LENGTH);
+run(OPTIONS, 1, 1_500_000);
+assertTrue(hasBacklog());
+
+try (Stave store = Stave.open(path, OPTIONS)) {
+assertEquals(0, store.stats().merges().count());
+}
+}
+
+@Test
     void manualPolicyGetsAnImageButNoMergeIfEveryProcessIsKilled() throws IOException {
         SimulatedDirectory disk = new SimulatedDirectory();
         Options manual = OPTIONS.segmentLength(4096).mergePolicy(MergePolicy.manual());
@@ -113,7 +125,7 @@ class CatchUpTest {
 
     @Test
     void processThatFinishesItsMergesLeavesNothingToCatchUp() {
-        run(OPTIONS, 8, VALUE_LENGTH);
+        run(OPTIONS, 6, VALUE_LENGTH);
         assertTrue(hasBacklog());
 
         try (Stave store = Stave.open(path)) {
@@ -124,7 +136,7 @@ class CatchUpTest {
 
     @Test
     void anyBacklogIsMergedWhenSpaceIsLow() throws IOException {
-        run(OPTIONS, 8, VALUE_LENGTH);
+        run(OPTIONS, 6, VALUE_LENGTH);
         Files.write(path.resolve(CatchUp.NAME), new byte[0]);
         GateDirectory files = new GateDirectory(RealDirectory.open(path));
         files.usable(1 << 20);
