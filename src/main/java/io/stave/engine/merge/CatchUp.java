@@ -40,9 +40,9 @@ public final class CatchUp {
     private static final int BYTES_DIVISOR = 16;
 
     /** Either takes this many processes, so that the restart of one busy process stays quick. */
-static final int MIN_PROCESSES = 4;
+    static final int MIN_PROCESSES = 4;
 
-/** A process counts as long-lived this long after its first merge pass. */
+    /** A process counts as long-lived this long after its first merge pass. */
     private static final long LONG_LIVED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final WriteContext store;
@@ -114,9 +114,10 @@ static final int MIN_PROCESSES = 4;
                 newSegments++;
             }
         }
-        boolean large = newSegments >= MAX_SEGMENTS || newBytes >= Math.max(total / BYTES_DIVISOR, store.sizing().now());
-int earlierProcesses = store.manifestEditor().history().epochsAfter(backlog.sequence) - 1;
-return (large && earlierProcesses >= MIN_PROCESSES)
+        boolean large = newSegments >= MAX_SEGMENTS
+                || newBytes >= Math.max(total / BYTES_DIVISOR, store.sizing().now());
+        int earlierProcesses = store.manifestEditor().history().epochsAfter(backlog.sequence) - 1;
+        return (large && earlierProcesses >= MIN_PROCESSES)
                 || store.space().pressure() != DiskPressure.NONE
                 || (backlog.awaitsWindow && merges.untilAllowed() == 0);
     }

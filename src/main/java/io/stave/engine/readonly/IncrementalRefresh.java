@@ -24,8 +24,8 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Advances a {@link SecondaryView} by reading only what is new: the rest of the log, and the outputs of merges. This applies
- * if the store descends from the state that the view shows.
+ * Advances a {@link SecondaryView} by reading only what is new: the rest of the log, and the outputs of merges. This
+ * applies if the store descends from the state that the view shows.
  *
  * <p>{@link #plan} only reads. {@link #apply} then publishes all changes atomically.
  */
@@ -56,7 +56,12 @@ final class IncrementalRefresh {
     private record Step(Tail tail, long firstSequence, long lastSequence, long tombstoneBytes) {}
 
     IncrementalRefresh(
-            StoreDirectory directory, KeyHash hash, LogTailer log, ReadPath reads, SecondaryView view, Manifest manifest) {
+            StoreDirectory directory,
+            KeyHash hash,
+            LogTailer log,
+            ReadPath reads,
+            SecondaryView view,
+            Manifest manifest) {
         this.directory = directory;
         this.hash = hash;
         this.log = log;

@@ -298,7 +298,8 @@ public final class SecondaryStore {
         }
     }
 
-    private PreparedRefresh plan(SecondaryView shown, Manifest manifest, MappedSegments mappedSegments) throws IOException {
+    private PreparedRefresh plan(SecondaryView shown, Manifest manifest, MappedSegments mappedSegments)
+            throws IOException {
         if (!halfRefreshed) {
             IncrementalRefresh refresh = new IncrementalRefresh(directory, hash, log, reads, shown, manifest);
             if (refresh.plan(mappedSegments)) {

@@ -139,8 +139,8 @@ public final class Replica extends AbstractReplica {
         }
     }
 
-    /** Event loops read a store's statistics, which would block while a large store loads its keydir. */
-    public static void awaitKeydir(Stave store) {
+    /** Splits need exact live bytes, and a replica whose keydir cannot be loaded must fail here to be replaced. */
+    private static void awaitKeydir(Stave store) {
         RecoveryReport unused = store.recoveryReport();
     }
 

@@ -383,7 +383,8 @@ abstract class ReplicaReads {
         return store().health();
     }
 
+    /** Never waits for the keydir, since event loops call it. */
     public Stats stats() {
-        return read(() -> store().stats());
+        return read(() -> store().peekStats());
     }
 }

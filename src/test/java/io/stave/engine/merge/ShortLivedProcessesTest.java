@@ -51,7 +51,9 @@ class ShortLivedProcessesTest {
         for (int i = 0; i < times; i++) {
             try (Stave store = Stave.open(path, options)) {
                 // Several records, because a close cancels a round only between two.
-for (int put = 0; put < 4; put++) { store.put(KEY, new byte[valueLength]); }
+                for (int put = 0; put < 4; put++) {
+                    store.put(KEY, new byte[valueLength]);
+                }
             }
         }
     }
@@ -80,17 +82,17 @@ for (int put = 0; put < 4; put++) { store.put(KEY, new byte[valueLength]); }
     }
 
     @Test
-void restartOfOneBusyProcessDoesNotCatchUp() {
-run(OPTIONS, 4, VALUE_LENGTH);
-run(OPTIONS, 1, 1_500_000);
-assertTrue(hasBacklog());
+    void restartOfOneBusyProcessDoesNotCatchUp() {
+        run(OPTIONS, 4, VALUE_LENGTH);
+        run(OPTIONS, 1, 1_500_000);
+        assertTrue(hasBacklog());
 
-try (Stave store = Stave.open(path, OPTIONS)) {
-assertEquals(0, store.stats().merges().count());
-}
-}
+        try (Stave store = Stave.open(path, OPTIONS)) {
+            assertEquals(0, store.stats().merges().count());
+        }
+    }
 
-@Test
+    @Test
     void manualPolicyGetsAnImageButNoMergeIfEveryProcessIsKilled() throws IOException {
         SimulatedDirectory disk = new SimulatedDirectory();
         Options manual = OPTIONS.segmentLength(4096).mergePolicy(MergePolicy.manual());

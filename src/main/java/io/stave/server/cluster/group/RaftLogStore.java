@@ -84,7 +84,7 @@ public final class RaftLogStore implements AutoCloseable {
 
     /** The size on disk. */
     public long bytes() {
-        return open().stats().space().diskBytes();
+        return open().peekStats().space().diskBytes();
     }
 
     @Override

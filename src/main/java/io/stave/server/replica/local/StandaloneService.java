@@ -15,7 +15,6 @@ import io.stave.server.replica.Housekeeping;
 import io.stave.server.replica.KeyEventSource;
 import io.stave.server.replica.KeyEventSource.Watched;
 import io.stave.server.replica.LocalReplica;
-import io.stave.server.replica.Replica;
 import io.stave.server.replica.ReplicaState;
 import io.stave.server.replica.ScanExecutor;
 import io.stave.server.replica.ShardMerger;
@@ -204,7 +203,6 @@ public final class StandaloneService implements KeyValueService {
         DeferredClock clock = new DeferredClock(options.clock());
         Stave store = Stave.open(directory, options.clock(clock));
         try {
-            Replica.awaitKeydir(store);
             byte[] format = store.get(MARKER.stored());
             if (format == null) {
                 // A restored cluster backup holds a replica's data.

@@ -3,6 +3,7 @@ package io.stave.server.replica.local;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -16,6 +17,9 @@ import io.stave.StaveException;
 import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
 import io.stave.StoreHealth;
+import io.stave.engine.Engine;
+import io.stave.engine.StoreInternals;
+import io.stave.engine.io.RealDirectory;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Append;
 import io.stave.server.service.Command.Delete;
@@ -118,6 +122,24 @@ class StandaloneServiceTest {
 
     private static Put put(NamespacedKey key, String value, Condition condition) {
         return new Put(key, bytes(value), "text/plain", Value.NEVER, condition, false);
+    }
+
+    /** An inline store loads its keydir only when a caller waits for it. */
+    @Test
+    void startupAndStatisticsDoNotWaitForTheKeydir() throws IOException {
+        Path path = directory.resolve("large");
+        try (Stave store = Engine.open(RealDirectory.create(path), Options.defaults(), true)) {
+            store.put(KEY.stored(), bytes("value"));
+            StoreInternals.saveImage(store);
+        }
+        Stave store = Engine.open(RealDirectory.open(path), Options.defaults(), true);
+        service.close();
+
+        service = new StandaloneService(() -> store, directory.resolve("checkpoint"), InstantSource.system(), Map.of());
+
+        assertTrue(service.health().ready());
+        assertEquals(1, service.stats().lastVersion());
+        assertFalse(StoreInternals.keydirLoad(store).isComplete());
     }
 
     @Test
