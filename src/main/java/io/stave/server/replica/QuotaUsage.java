@@ -288,7 +288,8 @@ final class QuotaUsage {
         if (stored == null
                 || !counters.stream().allMatch(counter -> stored.bytes().containsKey(counter.namespace))
                 || (!stored.slots().equals(slots)
-                        && (stored.slots().count() == 0 || store.stats().space().liveBytes() <= QUICK_COUNT_BYTES))) {
+                        && (stored.slots().count() == 0
+                                || store.peekStats().space().liveBytes() <= QUICK_COUNT_BYTES))) {
             count(store, slots);
         } else {
             countedSlots = stored.slots();

@@ -9,6 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Options;
 import io.stave.Stave;
+import io.stave.engine.Engine;
+import io.stave.engine.StoreInternals;
+import io.stave.engine.common.EngineSettings;
+import io.stave.engine.io.RealDirectory;
 import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.ChildShard;
@@ -27,6 +31,7 @@ import io.stave.server.service.ServiceTransaction.Idempotency;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
 import io.stave.server.service.Value;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -292,5 +297,31 @@ class SplitTest {
         new Replica(store, unused -> new CompletableFuture<>(), Runnable::run, Map.of()).close();
 
         assertTrue(limit.get() >= 35 * 1_000_000_000L, limit + " bytes");
+    }
+
+    @Test
+    void newChildShardServesBeforeItsKeydirIsLoaded() throws IOException {
+        Path made = directory.resolve("child");
+        try (Replica parent = open("parent")) {
+            write(parent, 1);
+
+            apply(parent, SPLIT);
+            parent.checkpoint(made, file -> false);
+            ReplicaState.inherit(made, parent.children().get(0));
+        }
+        try (Stave store = Engine.open(RealDirectory.open(made), Options.defaults(), EngineSettings.INLINE)) {
+            StoreInternals.saveImage(store);
+        }
+        RealDirectory files = RealDirectory.open(made);
+
+        try (Replica child = new Replica(
+                options -> Engine.open(files, options, EngineSettings.INLINE),
+                unused -> new CompletableFuture<>(),
+                Runnable::run,
+                Map.of())) {
+            assertNotNull(child.get(KEY));
+            assertTrue(apply(child, PUT).done());
+            assertFalse(StoreInternals.keydirLoad(child.store()).isComplete());
+        }
     }
 }
