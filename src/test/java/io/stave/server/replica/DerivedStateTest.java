@@ -59,13 +59,12 @@ class DerivedStateTest {
     @TempDir
     private Path directory;
 
-    /** The elements that this thread has taken from scans of the store. */
+    /** The elements taken from scans of the store, except by background counts. */
     private long keysRead;
 
     private long valuesRead;
     private volatile long now = 1_000;
     private boolean rejectNextBatch;
-    private final Thread testThread = Thread.currentThread();
 
     private Object observed(Object target, Class<?>... types) {
         return Proxy.newProxyInstance(getClass().getClassLoader(), types, (proxy, method, arguments) -> {
@@ -80,7 +79,8 @@ class DerivedStateTest {
             } catch (InvocationTargetException e) {
                 throw e.getCause();
             }
-            if (method.getName().equals("next") && Thread.currentThread() == testThread) {
+            if (method.getName().equals("next")
+                    && !Thread.currentThread().getName().equals("stave-count")) {
                 keysRead++;
                 valuesRead += result instanceof Entry entry && entry.key()[0] >= 0 ? 1 : 0;
             }
