@@ -28,7 +28,8 @@ final class ScaleNode implements AutoCloseable {
     /** Only a hang takes this long. */
     static final Duration TIMEOUT = Duration.ofMinutes(30);
 
-    private static final List<String> JVM_OPTIONS = List.of("-Xmx768m");
+    /** Snapshot transfers need the optimizing compiler, which has the intrinsics for TLS. */
+    private static final List<String> JVM_OPTIONS = List.of("-Xmx768m", "-XX:TieredStopAtLevel=4");
 
     private static final String RELEASE =
             System.getProperty("stave.crash.release", System.getProperty("java.class.path"));
