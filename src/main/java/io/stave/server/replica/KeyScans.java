@@ -89,7 +89,8 @@ final class KeyScans {
         end[end.length - 1]++;
         long before = count(store.range(null, namespace.prefix()), Slots.ALL, limit);
         long after = before < 0 ? -1 : count(store.range(end, null), Slots.ALL, limit);
-        return after < 0 ? -1 : store.stats().keys() - before - after;
+        // INFO must not wait for the keydir. An exact count has already done so.
+        return after < 0 ? -1 : store.peekStats().keys() - before - after;
     }
 
     /** Deletes all user keys outside these slots, bypassing the log. */
