@@ -7,6 +7,7 @@ import io.stave.engine.StoreInternals;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.io.RealDirectory;
 import java.io.IOException;
+import java.util.concurrent.CountDownLatch;
 
 /** Gives the workload's small store a keydir image, and keeps saving it during writes and merges (I17). */
 public final class ImageSaves {
@@ -18,7 +19,18 @@ public final class ImageSaves {
 
     static final boolean ENABLED = Boolean.getBoolean(PROPERTY);
 
+    private static final CountDownLatch WARMED_UP = new CountDownLatch(1);
+
     private ImageSaves() {}
+
+    static void warmedUp() {
+        WARMED_UP.countDown();
+    }
+
+    /** Lets a rule hold the keydir load until the workload has read and written. */
+    public static void awaitWarmUp() throws InterruptedException {
+        WARMED_UP.await();
+    }
 
     /** A new store starts with a complete image, so that recovery has one to use wherever a fault strikes. */
     static Stave open(Settings settings) throws IOException {

@@ -73,6 +73,7 @@ public final class Run {
         Arming.acknowledged(writes);
         if (writes == WARM_UP_WRITES) {
             print(WARMED_UP, WARM_UP_WRITES + " writes");
+            ImageSaves.warmedUp();
         }
     }
 
