@@ -34,6 +34,7 @@ import io.stave.engine.support.QuietLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -42,6 +43,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -208,6 +211,26 @@ class KeydirImageTest {
                 assertNull(copy.recoveryReport().keydirRejected(), name);
                 copy.put(key(KEYS), new byte[1]);
             }
+        }
+    }
+
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "a mapped file cannot be truncated")
+    void tableTruncatedWhileMappedIsRebuilt(@TempDir Path root) throws IOException {
+        List<String> expected;
+        int table;
+        try (Stave store = Engine.open(openDirectory(root), OPTIONS, true)) {
+            fill(store, 1);
+            table = StoreInternals.tableOf(store, key(0));
+            StoreInternals.saveTables(store, each -> each == table);
+            expected = contents(store);
+        }
+        try (Stave store = Engine.open(openDirectory(root), OPTIONS, true)) {
+            // Compiled code reports a failed page later than the interpreter does.
+            assertTrue(IntStream.range(0, 100_000).allMatch(i -> store.contains(key(0))));
+            Files.write(root.resolve(TableFile.name(table)), new byte[0]);
+            assertEquals(expected, contents(store));
+            assertTrue(store.recoveryReport().keydirRejected().contains("truncated"));
         }
     }
 

@@ -1,6 +1,7 @@
 package io.stave.engine.format.hint;
 
 import io.stave.engine.common.Pause;
+import io.stave.engine.io.MappedCopy;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.PerThread;
 import io.stave.engine.io.StoreDirectory;

@@ -4,7 +4,6 @@ import io.stave.engine.format.image.TableHeader.SegmentEntry;
 import io.stave.engine.format.manifest.History;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
-import io.stave.engine.io.MappedFile;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
@@ -98,7 +97,7 @@ public final class KeydirImage {
                 continue;
             }
             try {
-                TableFile.Content content = TableFile.read(new MappedFile(TableFile.name(i), mapping));
+                TableFile.Content content = TableFile.read(TableFile.name(i), mapping);
                 TableHeader header = content.header();
                 require(header.index() == i, "it was renamed");
                 require(header.hashCheck() == TableHeader.hashCheck(hash), "it was built with another secret");

@@ -5,6 +5,7 @@ import io.stave.FormatVersionException;
 import io.stave.engine.format.image.TableHeader.SegmentEntry;
 import io.stave.engine.io.ChecksumMask;
 import io.stave.engine.io.FileHeader;
+import io.stave.engine.io.MappedCopy;
 import io.stave.engine.io.MappedFile;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
@@ -118,7 +119,8 @@ public final class TableFile {
     }
 
     /** Reads the header of a file. Throws {@link IOException} if it is damaged, or from a newer release. */
-    static Content read(ReadableFile file) throws IOException {
+    static Content read(String name, Mapping mapping) throws IOException {
+        ReadableFile file = new MappedFile(name, mapping);
         ByteBuffer start = ByteBuffer.allocate(SEGMENTS_OFFSET).order(ByteOrder.LITTLE_ENDIAN);
         file.read(start, 0);
         try {
@@ -153,14 +155,15 @@ public final class TableFile {
                 shape,
                 decodeSegments(in.position(SEGMENTS_OFFSET), (int) segments));
         long seed = seed(header, bytes);
-        return new Content(header, (index, into) -> readBlock(file, seed, blocksOffset + (long) index * BLOCK, into));
+        return new Content(
+                header, (index, into) -> readBlock(mapping, seed, blocksOffset + (long) index * BLOCK, into));
     }
 
     /** Verifies the header and every block of a file. Throws {@link IOException} if any is damaged. */
     public static void verify(ReadableFile file) throws IOException {
         Mapping mapping = file.map(Math.min(file.length(), StoreDirectory.MAX_MAPPING));
         try {
-            Content content = read(new MappedFile(file.name(), mapping));
+            Content content = read(file.name(), mapping);
             byte[] block = new byte[BLOCK];
             for (int i = 0; i < SavedTable.blockCount(content.header.shape()); i++) {
                 content.blocks.read(i, block);
@@ -183,8 +186,12 @@ public final class TableFile {
         return segments;
     }
 
-    private static void readBlock(ReadableFile file, long seed, long position, byte[] into) throws IOException {
-        file.read(ByteBuffer.wrap(into), position);
+    private static void readBlock(Mapping file, long seed, long position, byte[] into) throws IOException {
+        try {
+            MappedCopy.copy(file.buffer(), (int) position, into, BLOCK);
+        } catch (InternalError e) {
+            throw new IOException("the disk failed or the file was truncated", e);
+        }
         if ((int) INT.get(into, BLOCK - CHECKSUM) != blockChecksum(into, 0, seed, position)) {
             throw new IOException("the block at offset " + position + " is damaged");
         }

@@ -1,4 +1,4 @@
-package io.stave.engine.format.hint;
+package io.stave.engine.io;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -10,9 +10,9 @@ import java.nio.ByteOrder;
  * Copies out of a file mapping so that a failed page is reported by the copy itself.
  *
  * <p>Java 17 abandons such a copy silently, and throws the {@link InternalError} only when the thread next calls into
- * the VM, which may be in the application. That is too late to fall back from a hint to its segment.
+ * the VM, which may be in the application. That is too late to fall back to another file.
  */
-final class MappedCopy {
+public final class MappedCopy {
 
     /** Marks both ends of the target, since a copy may run in either direction. Data that equals it only costs time. */
     private static final long UNWRITTEN = 0x9D3C_51E7_A6F0_482BL;
@@ -27,7 +27,7 @@ final class MappedCopy {
      * @throws InternalError if the disk failed or the file was truncated
      */
     @SuppressWarnings("ReachabilityFenceUsage") // only keeps the allocation
-    static void copy(ByteBuffer mapped, int offset, byte[] target, int length) {
+    public static void copy(ByteBuffer mapped, int offset, byte[] target, int length) {
         int tail = length - Long.BYTES;
         LONG.set(target, 0, UNWRITTEN);
         LONG.set(target, tail, UNWRITTEN);
