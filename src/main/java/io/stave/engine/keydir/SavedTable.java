@@ -73,6 +73,14 @@ public final class SavedTable {
         return shape;
     }
 
+    /** Reads every block, and throws if one is damaged. */
+    public void verify() throws IOException {
+        byte[] block = BLOCK.get();
+        for (int index = 0; index < blockCount; index++) {
+            blocks.read(index, block);
+        }
+    }
+
     /** Returns the sequence above which the records of a segment must be replayed. */
     public long replayAfter(int segment) {
         return knows(segment) ? watermark : -1;

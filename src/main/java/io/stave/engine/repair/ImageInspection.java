@@ -103,7 +103,7 @@ public record ImageInspection(int usable, long bytes, long recordsBehind, Map<St
             try (ReadableFile file = directory.open(name)) {
                 bytes += file.length();
                 if (table != null) {
-                    TableFile.verify(file);
+                    table.verify();
                     usable++;
                     behind = Math.max(behind, recordsAfter(table, segments, entries));
                 }

@@ -35,9 +35,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -231,6 +234,21 @@ class KeydirImageTest {
             Files.write(root.resolve(TableFile.name(table)), new byte[0]);
             assertEquals(expected, contents(store));
             assertTrue(store.recoveryReport().keydirRejected().contains("truncated"));
+        }
+    }
+
+    @Test
+    void tableThatIsReplacedBeforeItIsMappedIsOpenedAgain() {
+        run(KeydirImageTest::fillAndSave);
+        GateDirectory gate = new GateDirectory(copy());
+        Set<String> seen = new HashSet<>();
+        gate.rule((operation, name, position, length) -> {
+            if (operation == FileOp.MAP && TableFile.isName(name) && seen.add(name)) {
+                throw new NoSuchFileException(name);
+            }
+        });
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(gate, OPTIONS, EngineSettings.INLINE)) {
+            assertTrue(reader.recoveryReport().keydirRestored());
         }
     }
 

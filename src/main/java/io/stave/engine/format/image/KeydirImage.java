@@ -11,6 +11,7 @@ import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.SavedTable;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -30,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe after {@link #validate}.
  */
 public final class KeydirImage {
+
+    private static final int MAX_MAP_ATTEMPTS = 5;
 
     private final @Nullable Mapping[] mappings = new Mapping[CompactKeydir.stripes()];
     private final @Nullable SavedTable[] tables = new SavedTable[mappings.length];
@@ -52,14 +55,29 @@ public final class KeydirImage {
         KeydirImage image = new KeydirImage(!names.isEmpty());
         for (int i = 0; i < image.mappings.length && !names.isEmpty(); i++) {
             if (names.remove(TableFile.name(i))) {
-                try (ReadableFile file = directory.open(TableFile.name(i))) {
-                    image.mappings[i] = file.map(Math.min(file.length(), StoreDirectory.MAX_MAPPING));
+                try {
+                    image.mappings[i] = map(directory, TableFile.name(i));
+                } catch (NoSuchFileException e) {
+                    // The writer has just evicted it.
                 } catch (IOException e) {
                     image.reject(i, "it cannot be read: " + e);
                 }
             }
         }
         return image;
+    }
+
+    /** Retries, because mapping fails if the writer replaces the file after it was opened. */
+    private static Mapping map(StoreDirectory directory, String name) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            try (ReadableFile file = directory.open(name)) {
+                return file.map(Math.min(file.length(), StoreDirectory.MAX_MAPPING));
+            } catch (IOException e) {
+                if (attempt == MAX_MAP_ATTEMPTS) {
+                    throw e;
+                }
+            }
+        }
     }
 
     /** Returns the names of the tables in a directory. */

@@ -9,7 +9,6 @@ import io.stave.engine.io.MappedCopy;
 import io.stave.engine.io.MappedFile;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
-import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.keydir.SavedTable;
 import io.stave.engine.keydir.TableShape;
@@ -157,20 +156,6 @@ public final class TableFile {
         long seed = seed(header, bytes);
         return new Content(
                 header, (index, into) -> readBlock(mapping, seed, blocksOffset + (long) index * BLOCK, into));
-    }
-
-    /** Verifies the header and every block of a file. Throws {@link IOException} if any is damaged. */
-    public static void verify(ReadableFile file) throws IOException {
-        Mapping mapping = file.map(Math.min(file.length(), StoreDirectory.MAX_MAPPING));
-        try {
-            Content content = read(file.name(), mapping);
-            byte[] block = new byte[BLOCK];
-            for (int i = 0; i < SavedTable.blockCount(content.header.shape()); i++) {
-                content.blocks.read(i, block);
-            }
-        } finally {
-            mapping.release();
-        }
     }
 
     private static List<SegmentEntry> decodeSegments(ByteBuffer in, int count) {
