@@ -8,6 +8,7 @@ import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
+import io.stave.WriteOptions;
 import io.stave.cli.terminal.Units;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
@@ -20,6 +21,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
@@ -139,6 +143,20 @@ class ImageCommandsTest {
         run(3, "verify", store);
         run(3, "hint", "rebuild", store);
         assertContains("with 39 keys", run(0, "repair", store));
+    }
+
+    @Test
+    void keySweptByAWriterWhoseClockIsAheadIsNoDamage() throws IOException {
+        Instant expiry = Instant.now().plus(Duration.ofDays(1));
+        try (Stave open = open(store)) {
+            open.put(bytes("key-0"), new byte[1], WriteOptions.defaults().expiry(expiry));
+        }
+        try (Stave open = Engine.open(
+                RealDirectory.create(store), OPTIONS.clock(InstantSource.fixed(expiry.plusSeconds(1))), true)) {
+            open.planMerge(); // sweeps
+            StoreInternals.saveTables(open, index -> index == table);
+        }
+        assertContains("39 keys", run(0, "verify", store));
     }
 
     @Test

@@ -11,14 +11,17 @@ import java.time.Instant;
  */
 final class KeydirCheck {
 
+    private final boolean fromImage;
     private long keys;
     private long expected;
     private long wrong;
 
-    private KeydirCheck() {}
+    private KeydirCheck(boolean fromImage) {
+        this.fromImage = fromImage;
+    }
 
     static VerifyResult.KeydirResult compare(StoreView view, ReadOnlyStave store) {
-        KeydirCheck check = new KeydirCheck();
+        KeydirCheck check = new KeydirCheck(store.recoveryReport().keydirRestored());
         try (NewestRecords newest = new NewestRecords(view.directory(), view.manifest())) {
             store.walk(ignoringDamage(record -> newest.offer(
                     record.key(),
@@ -40,6 +43,9 @@ final class KeydirCheck {
         }
         boolean isNewest = newest.isNewest(record.key(), record.segmentId(), record.offset());
         boolean found = record.fate() == StoredRecord.Fate.LIVE || record.fate() == StoredRecord.Fate.EXPIRED;
+        if (expiry != null && !found && fromImage) {
+            return; // the writer, whose clock may be ahead, swept it before it saved the image
+        }
         expected += isNewest ? 1 : 0;
         keys += found ? 1 : 0;
         wrong += isNewest == found ? 0 : 1;

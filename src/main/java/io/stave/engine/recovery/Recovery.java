@@ -105,6 +105,18 @@ public final class Recovery {
      * @throws CorruptionException if previously durable data is missing or corrupt, in which case nothing was modified
      */
     public Recovered run() throws IOException {
+        try {
+            return attempt();
+        } catch (NoSpaceException e) {
+            // The attempt has unmapped the image, so deleting it frees its space.
+            if (!KeydirImage.delete(directory)) {
+                throw e;
+            }
+            return attempt();
+        }
+    }
+
+    private Recovered attempt() throws IOException {
 
         boolean created = !directory.exists(ManifestFile.NAME);
         if (created) {
@@ -127,6 +139,7 @@ public final class Recovery {
             return recover(manifest, hash, load, created);
         } catch (IOException | RuntimeException | Error e) {
             load.abandon();
+            load.keydir().close();
             throw e;
         }
     }

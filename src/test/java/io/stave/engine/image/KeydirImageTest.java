@@ -292,6 +292,19 @@ class KeydirImageTest {
         }
     }
 
+    @Test
+    void openOnAFullDiskTakesTheSpaceOfTheImage() throws IOException {
+        run(KeydirImageTest::fillAndSave);
+        disk = copy();
+        disk.delete("RESERVE");
+        disk.fillDisk();
+        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+            assertEquals(KEYS, store.stats().keys());
+            assertEquals(List.of(), KeydirImage.files(disk));
+        }
+        assertEquals(List.of(), disk.leaks());
+    }
+
     private static StoreDirectory openDirectory(Path path) {
         try {
             return RealDirectory.create(path);
