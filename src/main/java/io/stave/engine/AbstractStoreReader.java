@@ -11,6 +11,7 @@ import io.stave.engine.io.NonBlockingReads;
 import io.stave.engine.range.LiveKeys;
 import io.stave.engine.range.RangeSource;
 import io.stave.engine.range.SortedKeys;
+import io.stave.engine.range.SortedViews;
 import io.stave.engine.range.StoreRange;
 import io.stave.engine.range.Timeline;
 import io.stave.engine.read.Extent;
@@ -33,13 +34,15 @@ abstract class AbstractStoreReader implements StaveReader, NonBlockingReads.Sour
     private final NonBlockingReads nonBlocking;
     private final EventDispatcher events;
     private final LiveKeys keys;
+    private final SortedViews views;
 
-    AbstractStoreReader(ReadPath reads, EventDispatcher events, Timeline timeline) {
+    AbstractStoreReader(ReadPath reads, EventDispatcher events, Timeline timeline, SortedViews views) {
         this.reads = reads.points();
         this.ahead = reads.ahead();
         this.nonBlocking = reads.nonBlocking();
         this.events = events;
-        this.keys = new LiveKeys(reads, events, timeline);
+        this.keys = new LiveKeys(reads, events, timeline, views);
+        this.views = views;
     }
 
     @Override
@@ -195,6 +198,11 @@ abstract class AbstractStoreReader implements StaveReader, NonBlockingReads.Sour
     /** The store's ordered key index, which snapshots share. */
     final SortedKeys sortedKeys() {
         return keys.sorted();
+    }
+
+    /** Ends the background work of range scans. Called before the store closes its directory. */
+    final void closeSortedView() {
+        views.close();
     }
 
     /** Frees the memory used by range cursors. Called when the store closes. */

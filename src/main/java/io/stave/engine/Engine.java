@@ -34,6 +34,7 @@ import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.SelectiveCheckpoints;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
+import io.stave.engine.range.SortedViews;
 import io.stave.engine.range.Timeline;
 import io.stave.engine.read.PointReads;
 import io.stave.engine.write.PutExpiry;
@@ -67,7 +68,8 @@ public final class Engine extends AbstractStoreReader implements Stave, Selectiv
         super(
                 components.reads,
                 components.events,
-                new Timeline(components.snapshots::published, components.clock::now, false));
+                new Timeline(components.snapshots::published, components.clock::now, false),
+                new SortedViews(components.reads::segments, components.directory, components.settings));
         this.components = components;
         this.closer = new StoreCloser(components);
         this.options = options;
@@ -401,6 +403,7 @@ public final class Engine extends AbstractStoreReader implements Stave, Selectiv
     @Override
     public void close() {
         try {
+            closeSortedView();
             closer.close();
         } catch (IOException e) {
             throw new StoreIOException(

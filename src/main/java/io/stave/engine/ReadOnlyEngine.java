@@ -15,6 +15,7 @@ import io.stave.engine.io.FileErrors;
 import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.merge.ManualMergePicker;
+import io.stave.engine.range.SortedViews;
 import io.stave.engine.range.Timeline;
 import io.stave.engine.readonly.SecondaryStore;
 import java.io.IOException;
@@ -30,10 +31,14 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
     private final SecondaryStore store;
     private final Path path;
 
-    private ReadOnlyEngine(SecondaryStore store, Path path) {
-        super(store.reads, store.events, new Timeline(store::version, store.clock::now, true));
+    private ReadOnlyEngine(SecondaryStore store, StoreDirectory directory, EngineSettings settings) {
+        super(
+                store.reads,
+                store.events,
+                new Timeline(store::version, store.clock::now, true),
+                new SortedViews(store.reads::segments, directory, settings));
         this.store = store;
-        this.path = path;
+        this.path = directory.path();
     }
 
     /** Implements {@link Stave#openReadOnly(Path, Options)}. */
@@ -59,7 +64,7 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
     public static ReadOnlyStave open(StoreDirectory directory, Options options, EngineSettings settings) {
         Path path = directory.path();
         try {
-            return new ReadOnlyEngine(SecondaryStore.open(directory, options, settings), path);
+            return new ReadOnlyEngine(SecondaryStore.open(directory, options, settings), directory, settings);
         } catch (IOException e) {
             throw failed("opening", path, e);
         } catch (UncheckedIOException e) {
@@ -130,6 +135,7 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
     @Override
     public void close() {
         try {
+            closeSortedView();
             store.close();
         } catch (IOException e) {
             throw failed("closing", path, e);

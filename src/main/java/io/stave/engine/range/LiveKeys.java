@@ -27,13 +27,15 @@ public final class LiveKeys implements RangeSource {
     /** For a read-only store, the first segment at the last scan. A full refresh replaces all segment objects. */
     private volatile @Nullable Segment firstSegment;
 
-    public LiveKeys(ReadPath reads, EventDispatcher events, Timeline timeline) {
+    public LiveKeys(ReadPath reads, EventDispatcher events, Timeline timeline, SortedViews views) {
         this.reads = reads;
         this.events = events;
         this.timeline = timeline;
-        this.sorted = new SortedKeys(segment -> new SegmentFile(reads, segment, replaced -> {
-            throw new SegmentReplacedException(replaced.name());
-        }));
+        this.sorted = new SortedKeys(
+                views,
+                segment -> new SegmentFile(reads, segment, replaced -> {
+                    throw new SegmentReplacedException(replaced.name());
+                }));
     }
 
     @Override

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A k-way merge of sorted runs. Returns each key once, with its latest record, unless a {@link DeadKeyFilter} finds it
- * dead. The runs are kept in a binary heap ordered by their current keys. Not thread-safe.
+ * dead. The runs are kept in a binary heap ordered by their current keys, which {@link DeferredRuns} join as the scan
+ * reaches them. Not thread-safe.
  */
 public final class MergedKeys {
 
@@ -20,11 +21,13 @@ public final class MergedKeys {
 
     private static final Position START = new Position(new byte[0], 0, 0, 0, 0, false, 0);
 
+    private final SortedKeys owner;
     private final Bounds bounds;
     private final DeadKeyFilter filter;
     private final ScanWorkspace workspace;
     private final KeyRun[] heap;
     private int size;
+    private int avoidableSeeks;
 
     private Position current = START;
 
@@ -41,7 +44,9 @@ public final class MergedKeys {
     private boolean tombstone;
     private long expiry;
 
-    MergedKeys(Bounds bounds, ScanWorkspace workspace, DeadKeyFilter filter) throws IOException {
+    @SuppressWarnings("ReferenceEquality")
+    MergedKeys(SortedKeys owner, Bounds bounds, ScanWorkspace workspace, DeadKeyFilter filter) throws IOException {
+        this.owner = owner;
         this.bounds = bounds;
         this.filter = filter;
         this.workspace = workspace;
@@ -49,13 +54,21 @@ public final class MergedKeys {
         for (int i = 0; i < workspace.count(); i++) {
             KeyRun run = heap[i];
             Bounds rest = filter.start(run.maxSequence);
-            if (rest != null && run.seek(rest) && !run.isPastEnd(bounds)) {
-                heap[size++] = run;
+            if (rest != null && run.seek(rest)) {
+                avoidableSeeks += rest == bounds && run instanceof HintRun ? 1 : 0;
+                if (!run.isPastEnd(bounds)) {
+                    heap[size++] = run;
+                }
             }
         }
         for (int i = size / 2 - 1; i >= 0; i--) {
             sink(i);
         }
+    }
+
+    /** The number of initial seeks that an up-to-date {@link SortedView} would have deferred. */
+    int avoidableSeeks() {
+        return avoidableSeeks;
     }
 
     /** Advances to the next possibly live key, or returns false at the end of the bounds. */
@@ -106,7 +119,7 @@ public final class MergedKeys {
     }
 
     private @Nullable Position merge() throws IOException {
-        while (size > 0) {
+        for (seekDueRuns(); size > 0; seekDueRuns()) {
             KeyRun top = heap[0];
             byte[] reached = Arrays.copyOfRange(top.bytes(), top.keyAt, top.keyAt + top.keyLength);
             Span dead = filter.covering(reached, top.maxSequence);
@@ -123,13 +136,39 @@ public final class MergedKeys {
             }
             filter.wasted(entries - 1);
             if (filter.startedSlowly() && filter.isPublished(sequence)) {
-                filter.onlyNewerFrom(reached, oldestRemaining(), workspace.count());
+                filter.onlyNewerFrom(
+                        reached,
+                        oldestRemaining(),
+                        workspace.count() + workspace.deferred().count());
             }
             filter.endStretch(reached);
             return new Position(reached, segment, offset, length, sequence, tombstone, expiry);
         }
         filter.endStretch(null);
         return null;
+    }
+
+    /** Adds deferred runs to the heap until none can have a key at or before the top. */
+    private void seekDueRuns() throws IOException {
+        DeferredRuns runs = workspace.deferred();
+        for (int due; (due = runs.nextDue(size == 0 ? null : heap[0], bounds)) >= 0; runs.sought(due)) {
+            KeyRun run = runs.open(due, owner, workspace);
+            if (run.seek(bounds) && !run.isPastEnd(bounds)) {
+                insert(run);
+            }
+        }
+    }
+
+    /** Compares before it moves anything, since comparing long keys can fail. */
+    private void insert(KeyRun run) throws IOException {
+        int place = size;
+        while (place > 0 && isBefore(run, heap[(place - 1) / 2])) {
+            place = (place - 1) / 2;
+        }
+        for (int at = size++; at > place; at = (at - 1) / 2) {
+            heap[at] = heap[(at - 1) / 2];
+        }
+        heap[place] = run;
     }
 
     /** Advances all runs past a key and keeps its latest record. Returns the number of records consumed. */
@@ -156,7 +195,9 @@ public final class MergedKeys {
     }
 
     /** A lower bound on the sequences that the scan can still return, including the current key's. */
-    private long oldestRemaining() {
+    private long oldestRemaining() throws IOException {
+        workspace.deferred().makeAllDue();
+        seekDueRuns();
         long oldest = sequence;
         for (int i = 0; i < size; i++) {
             oldest = Math.min(oldest, heap[i].minSequence);

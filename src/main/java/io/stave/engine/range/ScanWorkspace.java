@@ -61,8 +61,10 @@ final class ScanWorkspace {
     private final SegmentWalk walk = new SegmentWalk();
     private final List<HintRun> hintRuns = new ArrayList<>();
     private final List<RecordRun> recordRuns = new ArrayList<>();
+    private final DeferredRuns deferred = new DeferredRuns();
     private @Nullable HintSorter sorter;
     private KeyRun[] runs = new KeyRun[16];
+    private int count;
     private int usedHintRuns;
     private int usedRecordRuns;
 
@@ -89,14 +91,22 @@ final class ScanWorkspace {
     /** Adds all runs of a hint to the scan. */
     void addHint(SortedKeys owner, Segment segment, SortedHint hint) {
         for (int run = 0; run < hint.runs(); run++) {
-            if (usedHintRuns == hintRuns.size()) {
-                hintRuns.add(new HintRun(owner, segment, hint, run, pool.cold));
-            } else {
-                hintRuns.get(usedHintRuns).reset(owner, segment, hint, run);
-            }
-            append(hintRuns.get(usedHintRuns));
-            usedHintRuns++;
+            append(hintRun(owner, segment, hint, run));
         }
+    }
+
+    /** Returns an unused iterator for one run of a hint. */
+    HintRun hintRun(SortedKeys owner, Segment segment, SortedHint hint, int run) {
+        if (usedHintRuns == hintRuns.size()) {
+            hintRuns.add(new HintRun(owner, segment, hint, run, pool.cold));
+        } else {
+            hintRuns.get(usedHintRuns).reset(owner, segment, hint, run);
+        }
+        return hintRuns.get(usedHintRuns++);
+    }
+
+    DeferredRuns deferred() {
+        return deferred;
     }
 
     /** Adds an in-memory run to the scan. */
@@ -121,23 +131,30 @@ final class ScanWorkspace {
     }
 
     private void append(KeyRun run) {
-        if (count() == runs.length) {
+        if (count == runs.length) {
             runs = Arrays.copyOf(runs, 2 * runs.length);
         }
-        runs[count()] = run;
+        runs[count++] = run;
     }
 
-    /** The scan's runs, in the first {@link #count} elements. The caller may overwrite them. */
+    /**
+     * The scan's runs, in the first {@link #count} elements, and room for the deferred ones. The caller may overwrite
+     * them.
+     */
     KeyRun[] runs() {
+        if (runs.length < count + deferred.count()) {
+            runs = Arrays.copyOf(runs, 2 * (count + deferred.count()));
+        }
         return runs;
     }
 
     int count() {
-        return usedHintRuns + usedRecordRuns;
+        return count;
     }
 
     /** Returns this workspace to its pool. Its runs must not be used afterwards. */
     void recycle() {
+        count = 0;
         usedHintRuns = 0;
         usedRecordRuns = 0;
         pool.offer(self);

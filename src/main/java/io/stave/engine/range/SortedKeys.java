@@ -36,6 +36,7 @@ public final class SortedKeys {
     /** The segments whose hints have failed. The store and each snapshot make their own attempt. */
     private final Set<Segment> failedHints = ConcurrentHashMap.newKeySet();
 
+    private final SortedViews views;
     private final ScanWorkspace.Pool workspaces;
     private final AtomicReference<DeadRanges> dead;
 
@@ -43,12 +44,12 @@ public final class SortedKeys {
     private final @Nullable SortedKeys store;
 
     /** {@code files} opens segments, which stay open while this object is in use. */
-    SortedKeys(Function<Segment, ReadableFile> files) {
-        this(files, null);
+    SortedKeys(SortedViews views, Function<Segment, ReadableFile> files) {
+        this(views, files, null);
     }
 
-    private SortedKeys(Function<Segment, ReadableFile> files, @Nullable SortedKeys store) {
-
+    private SortedKeys(SortedViews views, Function<Segment, ReadableFile> files, @Nullable SortedKeys store) {
+        this.views = views;
         this.files = files;
         this.store = store;
         this.workspaces = store == null ? new ScanWorkspace.Pool() : store.workspaces;
@@ -57,7 +58,7 @@ public final class SortedKeys {
 
     /** Creates the sorted keys for a snapshot of this store. Must be called at the snapshot's point in time. */
     public SortedKeys forSnapshot(Function<Segment, ReadableFile> snapshotFiles) {
-        return new SortedKeys(snapshotFiles, this);
+        return new SortedKeys(views, snapshotFiles, this);
     }
 
     /**
@@ -66,23 +67,31 @@ public final class SortedKeys {
      * @param damaged the names of segments to read only up to their first corrupt record
      * @throws CorruptionException if corruption in another segment hides some of its keys
      */
+    @SuppressWarnings("ReferenceEquality")
     public MergedKeys merge(Supplier<ScanView> current, Bounds bounds, Set<String> damaged) throws IOException {
         DeadRanges known = Objects.requireNonNull(dead.get()); // before the view is taken: see DeadKeyFilter
         ScanView view = current.get();
         long published = damaged.isEmpty() ? view.published() : 0;
         DeadKeyFilter filter = new DeadKeyFilter(known, bounds, published, view.time(), this::remember);
         ScanWorkspace scan = workspaces.take();
+        SortedView sortedView = views.current();
+        scan.deferred().reset(sortedView);
         for (Segment segment : view.segments()) {
-            if (filter.start(segment.maxSequence()) != null && !(view.usesHint(segment) && addHint(segment, scan))) {
+            Bounds rest = filter.start(segment.maxSequence());
+            // A run that starts in a dead range is sought beyond it at once.
+            if (rest != null && !(view.usesHint(segment) && addHint(segment, scan, rest == bounds))) {
                 addRecords(segment, view.length(segment), scan, damaged.contains(segment.name()));
             }
         }
         (store == null ? this : store).evictObsolete();
-        return new MergedKeys(bounds, scan, filter);
+        MergedKeys keys = new MergedKeys(this, bounds, scan, filter);
+        boolean stale = scan.deferred().count() < sortedView.runs() / 2;
+        views.missed(Math.max(keys.avoidableSeeks(), stale ? sortedView.runs() : 0));
+        return keys;
     }
 
     /** Returns false if the segment has to be sorted in memory instead. */
-    private boolean addHint(Segment segment, ScanWorkspace scan) throws IOException {
+    private boolean addHint(Segment segment, ScanWorkspace scan, boolean mayDefer) throws IOException {
         if (!failedHints.isEmpty() && failedHints.contains(segment)) {
             return false;
         }
@@ -90,7 +99,9 @@ public final class SortedKeys {
         try {
             SortedHint sorted = hint.sorted();
             if (sorted != null) {
-                scan.addHint(this, segment, sorted);
+                if (!mayDefer || !scan.deferred().add(segment, sorted)) {
+                    scan.addHint(this, segment, sorted);
+                }
                 return true;
             }
             if (hint.isReady()) {

@@ -101,6 +101,11 @@ public final class SortedHint implements AutoCloseable {
         return index.runs();
     }
 
+    /** The mapped length in bytes. */
+    public int length() {
+        return file.length();
+    }
+
     /** Returns an iterator over one run for one-off use, which prefers the file to the mapping. */
     public HintIterator iterator(int run) {
         return new HintIterator(this, run, Mapping::readFile);
