@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A set of puts and deletes that is applied atomically, optionally guarded by version conditions.
@@ -19,8 +20,8 @@ import java.util.Objects;
  * <p>A batch is independent of any store: nothing is locked or written until {@link Stave#apply(Batch)}. Keys and
  * values are copied as they are added, so their arrays and buffers can be reused immediately. Applying a batch does not
  * consume it: it can be applied again, to any store, until {@link #clear()} empties it. Writes take effect in the order
- * they were added, so the last write to a key wins. A {@link KeySpace} or {@link TypedStave} argument supplies only the
- * name of the space and the codecs, not the store.
+ * they were added, so the last write to a key wins. Passing a {@link KeySpace} or {@link TypedStave} restricts the
+ * batch to that {@linkplain #store() store}.
  *
  * <p>{@link #bytes()} is limited to {@value Stave#MAX_BATCH_BYTES}. An operation that would exceed the limit is
  * rejected and leaves the batch unchanged. A batch occupies about {@code bytes()} of heap until it is cleared.
@@ -62,6 +63,7 @@ public final class Batch {
     private int count;
     private int conditions;
     private long bytes;
+    private @Nullable Stave store;
 
     /** Receives the contents of a batch from {@link Batch#forEach(Visitor)}. Buffers are read-only and big-endian. */
     public interface Visitor {
@@ -158,7 +160,7 @@ public final class Batch {
      * @since 0.5
      */
     public Batch put(KeySpace space, byte[] key, byte[] value, WriteOptions options) {
-        return put(space.key(key), value, options);
+        return put(storeKey(space, key), value, options);
     }
 
     /**
@@ -215,7 +217,7 @@ public final class Batch {
      * @since 0.5
      */
     public Batch delete(KeySpace space, byte[] key) {
-        return delete(space.key(key));
+        return delete(storeKey(space, key));
     }
 
     /**
@@ -268,7 +270,7 @@ public final class Batch {
      * @since 0.5
      */
     public Batch require(KeySpace space, byte[] key, long expectedVersion) {
-        return require(space.key(key), expectedVersion);
+        return require(storeKey(space, key), expectedVersion);
     }
 
     /**
@@ -278,6 +280,23 @@ public final class Batch {
      */
     public <K> Batch require(TypedStave<K, ?> typed, K key, long expectedVersion) {
         return require(typed.space(), typed.keys().encode(key), expectedVersion);
+    }
+
+    private byte[] storeKey(KeySpace space, byte[] key) {
+        if (store != null && !space.belongsTo(store)) {
+            throw new IllegalArgumentException(space + " belongs to another store than this batch's other key spaces");
+        }
+        store = space.store();
+        return space.key(key);
+    }
+
+    /**
+     * {@return the store whose key spaces this batch uses, or null if it uses none} Other stores reject the batch.
+     *
+     * @since 0.5
+     */
+    public @Nullable Stave store() {
+        return store;
     }
 
     /** {@return the number of puts and deletes} */
@@ -316,6 +335,7 @@ public final class Batch {
         count = 0;
         conditions = 0;
         bytes = 0;
+        store = null;
         return this;
     }
 

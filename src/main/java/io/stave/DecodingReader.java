@@ -75,6 +75,9 @@ final class DecodingReader<K, V> implements TypedReader<K, V> {
 
     @Override
     public <A, B> TypedRange<K, V> prefix(A first, Codec<A> firstCodec, B second, Codec<B> secondCodec) {
+        if (tuple == null) {
+            throw new IllegalArgumentException("a prefix of two components needs a key codec from Codec.tuple");
+        }
         ByteArrayOutputStream bytes = startPrefix(List.of(firstCodec, secondCodec));
         append(bytes, firstCodec, first);
         append(bytes, secondCodec, second);

@@ -270,6 +270,10 @@ public final class KeySpace implements KeySpaceReader {
         return "KeySpace[" + name + "]";
     }
 
+    Stave store() {
+        return store;
+    }
+
     @SuppressWarnings("ReferenceEquality")
     boolean belongsTo(Stave other) {
         return store == other;

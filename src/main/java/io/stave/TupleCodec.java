@@ -66,8 +66,9 @@ final class TupleCodec<T> implements Codec<T> {
         }
         for (int i = 0; i < prefix.size(); i++) {
             if (prefix.get(i) != components.get(i)) {
-                throw new IllegalArgumentException("component " + (i + 1)
-                        + " of the prefix must use the same codec instance that was passed to Codec.tuple");
+                throw new IllegalArgumentException(
+                        "component " + (i + 1)
+                                + " of the prefix has another codec than in the keys; use the instance that was passed to Codec.tuple");
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.stave;
 
+import java.util.Objects;
 import java.util.function.UnaryOperator;
 
 /**
@@ -37,6 +38,7 @@ public final class TypedRange<K, V> {
      * @return the rest of this range
      */
     public TypedRange<K, V> after(K key) {
+        Objects.requireNonNull(key, "key must not be null; omit after() for the first page");
         return new TypedRange<>(source, range.after(source.keys().encode(key)));
     }
 

@@ -72,6 +72,9 @@ public interface TypedReader<K, V> {
      */
     <P> TypedRange<K, V> prefix(P prefix, Codec<P> codec);
 
-    /** {@return the composite keys that begin with two components} See {@link #prefix(Object, Codec)}. */
+    /**
+     * {@return the composite keys that begin with two components} Like {@link #prefix(Object, Codec)}, but throws
+     * unless the key codec was returned by {@link Codec#tuple}.
+     */
     <A, B> TypedRange<K, V> prefix(A first, Codec<A> firstCodec, B second, Codec<B> secondCodec);
 }

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.engine.Engine;
 import io.stave.engine.io.SimulatedDirectory;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -18,6 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Ranges, conditional writes, updates and changes of typed views and key spaces. */
 class TypedStaveTest {
@@ -188,6 +190,22 @@ class TypedStaveTest {
         long second = space.compareAndSet(key, first, Codec.LONG.encode(2L), EXPIRING);
         assertEquals(Stave.NO_VERSION, space.compareAndSet(key, first, Codec.LONG.encode(3L)));
         assertEquals(new TypedEntry<>("a", 2L, second, EXPIRY), stock.getEntry("a"));
+    }
+
+    @Test
+    void batchRejectsTheKeySpacesOfAnotherStore(@TempDir Path elsewhere) {
+        try (Stave other = Stave.open(elsewhere)) {
+            Batch batch = new Batch().put(stock, "a", 1L);
+            assertThrows(IllegalArgumentException.class, () -> other.apply(batch));
+            assertThrows(IllegalArgumentException.class, () -> batch.delete(other.space("s"), new byte[1]));
+            assertTrue(other.apply(batch.clear().delete(other.space("s"), new byte[1]))
+                    .applied());
+        }
+    }
+
+    @Test
+    void prefixOfTwoComponentsNeedsATupleCodec() {
+        assertThrows(IllegalArgumentException.class, () -> stock.prefix("a", Codec.STRING, "b", Codec.STRING));
     }
 
     @Test

@@ -297,6 +297,10 @@ public final class Engine extends AbstractStoreReader implements Stave, Selectiv
             throw new IllegalArgumentException(
                     "a batch cannot have an expiry; set it on each put when adding it. Options given: " + writeOptions);
         }
+        // An application's own implementation of Stave may be a wrapper of this store.
+        if (batch.store() instanceof Engine owner && !owner.equals(this)) {
+            throw new IllegalArgumentException("the batch uses key spaces of another store");
+        }
         return WriteRequest.of(batch, components.reads, components.clock, durability(writeOptions));
     }
 
