@@ -1,7 +1,7 @@
 package io.stave.engine.format.hint;
 
 import io.stave.engine.io.Mapping;
-import java.lang.ref.SoftReference;
+import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HintIterator {
 
-    /** Longer slices are held softly: there can be as many iterators as long keys, which must not exhaust the heap. */
+    /** Longer slices are held weakly: there can be as many iterators as long keys, which must not exhaust the heap. */
     private static final int MAX_HELD_SLICE = HintFormat.TARGET_PAYLOAD;
 
     private static final ByteBuffer EMPTY = HintFormat.allocate(0);
-    private static final SoftReference<@Nullable ByteBuffer> NO_SLICE = new SoftReference<>(null);
+    private static final WeakReference<@Nullable ByteBuffer> NO_SLICE = new WeakReference<>(null);
 
     /** Reads from the file where a page fault would be costly. */
     @FunctionalInterface
@@ -28,7 +28,7 @@ public final class HintIterator {
     private final BlockOutline outline = new BlockOutline();
     private final HintCursor cursor = new HintCursor();
     private ByteBuffer shortSlice = EMPTY;
-    private SoftReference<@Nullable ByteBuffer> longSlice = NO_SLICE;
+    private WeakReference<@Nullable ByteBuffer> longSlice = NO_SLICE;
 
     private SortedHint hint;
     private int run;
@@ -204,7 +204,7 @@ public final class HintIterator {
             if (holdsSlice()) {
                 shortSlice = bytes;
             } else {
-                longSlice = new SoftReference<>(bytes);
+                longSlice = new WeakReference<>(bytes);
             }
         }
         int offset = blockStart + outline.offset(slice);
