@@ -85,7 +85,7 @@ class ArchitectureTest {
         layers.ensureAllClassesAreContainedInArchitecture().check(classes);
 
         forbid(API.and(not(STAVE)), ENGINE);
-        forbid(SERVER, ENGINE.and(not(ENGINE_IO)));
+        forbid(SERVER, ENGINE.and(not(ENGINE_IO.or(resideInAPackage("io.stave.engine.spi")))));
     }
 
     /** The one exception is {@code Stave.open}, which creates the engine. */

@@ -6,10 +6,10 @@ import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.format.manifest.History;
 import io.stave.engine.io.StoreId;
-import io.stave.engine.io.WriterHistory;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.read.BlobFiles;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.spi.WriterHistory;
 import java.util.List;
 import java.util.Objects;
 

@@ -2,7 +2,7 @@ package io.stave.engine.common;
 
 import io.stave.WriteOptions;
 import io.stave.engine.format.segment.RecordFormat;
-import io.stave.engine.io.RetainingClock;
+import io.stave.engine.spi.RetainingClock;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

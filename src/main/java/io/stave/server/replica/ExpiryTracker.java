@@ -4,7 +4,7 @@ import io.stave.CorruptionException;
 import io.stave.Range;
 import io.stave.Snapshot;
 import io.stave.Stave;
-import io.stave.engine.io.ExpiryCursor;
+import io.stave.engine.spi.ExpiryCursor;
 import io.stave.server.service.KeyState.Write;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Value;

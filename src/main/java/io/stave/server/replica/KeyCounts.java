@@ -5,7 +5,7 @@ import io.stave.Range;
 import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.StaveException;
-import io.stave.engine.io.ExpiryCursor;
+import io.stave.engine.spi.ExpiryCursor;
 import io.stave.server.runtime.DaemonThreads;
 import io.stave.server.service.KeyState.Write;
 import io.stave.server.service.Namespace;

@@ -5,7 +5,7 @@ import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreFullException;
 import io.stave.StoreIOException;
-import io.stave.engine.io.WriterHistory;
+import io.stave.engine.spi.WriterHistory;
 import io.stave.server.replica.codec.ValueCodec;
 import io.stave.server.service.ExpiryTimeBase;
 import io.stave.server.service.KeyValueService;

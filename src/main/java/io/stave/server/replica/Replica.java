@@ -6,7 +6,7 @@ import io.stave.RecoveryReport;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreListener;
-import io.stave.engine.io.RetainingClock;
+import io.stave.engine.spi.RetainingClock;
 import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.replica.feed.KeyChange;
 import io.stave.server.service.Attempt;

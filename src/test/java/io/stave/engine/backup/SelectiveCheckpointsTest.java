@@ -11,7 +11,7 @@ import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.io.RealDirectory;
-import io.stave.engine.io.SelectiveCheckpoints;
+import io.stave.engine.spi.SelectiveCheckpoints;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;

@@ -14,7 +14,7 @@ import io.stave.Range;
 import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.StoreFullException;
-import io.stave.engine.io.ExpiryCursor;
+import io.stave.engine.spi.ExpiryCursor;
 import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.ChildShard;
 import io.stave.server.service.Command;

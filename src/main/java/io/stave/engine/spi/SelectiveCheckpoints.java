@@ -1,12 +1,9 @@
-package io.stave.engine.io;
+package io.stave.engine.spi;
 
 import java.nio.file.Path;
 import java.util.function.Predicate;
 
-/**
- * A store whose checkpoints can skip verification, which is what makes them take time proportional to the data. It is
- * in this package so that both the engine and replicas can depend on it.
- */
+/** A store whose checkpoints can skip verification, which is what makes them take time proportional to the data. */
 public interface SelectiveCheckpoints {
 
     /**

@@ -1,4 +1,4 @@
-package io.stave.engine.io;
+package io.stave.engine.spi;
 
 /** Implemented by range cursors. On a snapshot's keys, it yields expiries from the hints, without reading values. */
 public interface ExpiryCursor {

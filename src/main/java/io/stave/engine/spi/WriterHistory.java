@@ -1,4 +1,4 @@
-package io.stave.engine.io;
+package io.stave.engine.spi;
 
 /**
  * Implemented by the change feed of a writable store. It identifies the opens of the store, so that derived data can be

@@ -1,11 +1,10 @@
-package io.stave.engine.io;
+package io.stave.engine.spi;
 
 import java.time.InstantSource;
 
 /**
  * A clock that also tells a store to keep expired values on disk, hidden from readers. A replica needs this when a copy
- * of its store will be opened with an earlier clock reading, at which those values have not expired yet. It is in this
- * package so that both the engine and replicas can depend on it.
+ * of its store will be opened with an earlier clock reading, at which those values have not expired yet.
  */
 public interface RetainingClock extends InstantSource {
 

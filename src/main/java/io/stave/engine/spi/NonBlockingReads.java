@@ -1,4 +1,4 @@
-package io.stave.engine.io;
+package io.stave.engine.spi;
 
 import java.nio.ByteBuffer;
 import java.util.List;
