@@ -35,6 +35,8 @@ final class KeyCounts {
 
     static final int ESTIMATE_SCAN_KEYS = 1_000;
 
+    private static final int SAMPLE_KEYS = 250;
+
     /** An estimate is kept this many times as long as its scan took. */
     private static final int REFRESH_FACTOR = 50;
 
@@ -47,26 +49,42 @@ final class KeyCounts {
         long scan(long limit) {
             return KeyScans.count(store.prefix(namespace.prefix()), slots, limit);
         }
+
+        /** The keys of all namespaces, less the share that a sample shows to belong to other shards. */
+        long guess() {
+            try (Range.Cursor<byte[]> keys = store.prefix(namespace.prefix()).keys()) {
+                long own = keys.stream()
+                        .limit(SAMPLE_KEYS)
+                        .filter(key -> slots.has(NamespacedKey.ofStored(key)))
+                        .count();
+                return store.peekStats().keys() * own / SAMPLE_KEYS;
+            }
+        }
     }
 
     private static final class Estimate {
         private final AtomicBoolean refreshing = new AtomicBoolean();
-        private volatile long keys = ESTIMATE_SCAN_KEYS;
+        private volatile long keys;
         private volatile long dueNanos = System.nanoTime();
+
+        Estimate(long keys) {
+            this.keys = keys;
+        }
     }
 
     private final Object commitLock;
     private final Object scanLock = new Object();
     private final Map<Scope, KeyTally> tallies = new ConcurrentHashMap<>();
-    private final Map<Namespace, Estimate> estimates = new ConcurrentHashMap<>();
+    private final Map<Scope, Estimate> estimates = new ConcurrentHashMap<>();
 
     KeyCounts(Object commitLock) {
         this.commitLock = commitLock;
     }
 
-    /** Forgets the tallies of a store that was replaced. */
+    /** Forgets the counts of a store that was replaced. */
     void clear() {
         tallies.clear();
+        estimates.clear();
     }
 
     /**
@@ -75,6 +93,14 @@ final class KeyCounts {
      * @param clean whether the store holds no keys of other slots
      */
     long count(Scope scope, boolean clean) {
+        long keys = exactCount(scope, clean);
+        if (keys > ESTIMATE_SCAN_KEYS) {
+            estimates.computeIfAbsent(scope, unused -> new Estimate(keys)).keys = keys;
+        }
+        return keys;
+    }
+
+    private long exactCount(Scope scope, boolean clean) {
         long keys = tallied(scope);
         if (keys > COUNT_SCAN_KEYS) {
             return keys;
@@ -181,10 +207,10 @@ final class KeyCounts {
             keys = KeyScans.countBySubtraction(scope.store, scope.namespace, ESTIMATE_SCAN_KEYS);
         }
         if (keys >= 0) {
-            estimates.remove(scope.namespace);
+            estimates.remove(scope);
             return keys;
         }
-        Estimate estimate = estimates.computeIfAbsent(scope.namespace, unused -> new Estimate());
+        Estimate estimate = estimates.computeIfAbsent(scope, unused -> new Estimate(scope.guess()));
         if (System.nanoTime() - estimate.dueNanos >= 0 && estimate.refreshing.compareAndSet(false, true)) {
             BACKGROUND.execute(() -> refresh(scope, estimate));
         }

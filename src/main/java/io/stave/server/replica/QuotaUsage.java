@@ -42,6 +42,9 @@ final class QuotaUsage {
         /** Bytes of uploads that are on disk but not yet committed. */
         private final AtomicLong arriving = new AtomicLong();
 
+        /** Between a split and the next count, the part of the free room that belongs to the other shards. */
+        private volatile long ceded;
+
         Counter(Namespace namespace, long limit) {
             this.namespace = namespace;
             this.limit = limit;
@@ -106,6 +109,7 @@ final class QuotaUsage {
         for (Counter counter : counters) {
             Counter same = new Counter(counter.namespace, counter.limit);
             same.used.set(counter.used.get());
+            same.ceded = counter.ceded;
             copy.counters.add(same);
         }
         return copy;
@@ -130,13 +134,13 @@ final class QuotaUsage {
 
     private void requireRoom(Counter counter, long change, long arriving) {
         double share = (double) countedSlots.count() / Slots.COUNT;
-        long limit = (long) (counter.limit * share);
+        long limit = (long) (counter.limit * share) - counter.ceded;
         if (change > 0 && counter.used.get() + arriving + change > limit) {
             refused = true;
             throw new ServiceException(
                     Reason.QUOTA_EXCEEDED,
                     "the namespace " + counter.namespace + " is limited to " + limit + " bytes"
-                            + (share < 1 ? " in this shard" : "") + ", has " + counter.used
+                            + (limit < counter.limit ? " in this shard" : "") + ", has " + counter.used
                             + (arriving == 0 ? "" : " and " + arriving + " that are being uploaded")
                             + ", and this needs "
                             + change + " more; delete something first");
@@ -293,7 +297,12 @@ final class QuotaUsage {
             count(store, slots);
         } else {
             countedSlots = stored.slots();
-            counters.forEach(counter -> counter.used.set(stored.bytes().getOrDefault(counter.namespace, 0L)));
+            double lost = 1 - (double) slots.count() / Math.max(1, countedSlots.count());
+            for (Counter counter : counters) {
+                counter.used.set(stored.bytes().getOrDefault(counter.namespace, 0L));
+                double room = (double) counter.limit * countedSlots.count() / Slots.COUNT - counter.used.get();
+                counter.ceded = (long) (Math.max(0, room) * Math.max(0, lost));
+            }
         }
     }
 
@@ -343,6 +352,7 @@ final class QuotaUsage {
             if (generation == started) {
                 for (int i = 0; i < corrections.length; i++) {
                     counters.get(i).used.addAndGet(corrections[i]);
+                    counters.get(i).ceded = 0;
                 }
                 countedSlots = slots;
             }

@@ -3,6 +3,7 @@ package io.stave.server.replica;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Change;
@@ -24,6 +25,7 @@ import io.stave.server.service.Condition;
 import io.stave.server.service.KeyValueService.Upload;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
@@ -226,6 +228,9 @@ class DerivedStateTest {
             assertEquals(0, valuesRead);
             assertEquals(
                     new StoredUsage(Slots.ALL, Map.of(SHOP, (long) keys << 20)), replica.usage.toStored(List.of()));
+            long room = QUOTA.get(SHOP) - ((long) keys << 20);
+            replica.usage.requireRoom(key(0), null, room / 3);
+            assertThrows(ServiceException.class, () -> replica.usage.requireRoom(key(0), null, 2 * room / 3));
             replica.recount();
             assertEquals(new StoredUsage(half, Map.of(SHOP, moved << 20)), replica.usage.toStored(List.of()));
             assertEquals(moved, replica.count(half, SHOP));
@@ -283,6 +288,7 @@ class DerivedStateTest {
                 keysRead = 0;
                 estimate = server.estimateCount(Slots.ALL, SHOP);
                 assertTrue(keysRead < keys);
+                assertTrue(estimate >= keys, "the first estimate counts all namespaces");
             } while (estimate != keys);
         }
     }
