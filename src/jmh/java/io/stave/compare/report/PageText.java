@@ -190,7 +190,7 @@ final class PageText {
                                 + " space, writes and CPU time. Its overhead per record matters most for small values.")
                 + paragraph(
                         "In the separate measurements, LMDB has faster [ordered reads](performance/DECISIONS.md#ordered-reads),"
-                                + " RocksDB compresses better, and both serve sooner after most kinds of restart.");
+                                + " and RocksDB compresses better and opens sooner after a clean close.");
     }
 
     static String limits() {
