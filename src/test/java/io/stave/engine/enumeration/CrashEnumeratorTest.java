@@ -73,7 +73,7 @@ class CrashEnumeratorTest {
         Set<String> done = new TreeSet<>();
         for (Workload workload : Workload.values()) {
             for (Operation operation : workload.record(1).log()) {
-                done.add(operation.kind() + " " + operation.name().replaceAll("[0-9a-f]{16}", "N"));
+                done.add(operation.kind() + " " + operation.name().replaceAll("[0-9a-f]{16}|keydir-[0-9a-f]{2}", "N"));
             }
         }
         assertEquals(
@@ -104,6 +104,10 @@ class CrashEnumeratorTest {
                         "FORCE N.hint.tmp",
                         "RENAME N.hint.tmp",
                         "DELETE N.hint",
+                        "CREATE N.table.tmp",
+                        "WRITE N.table.tmp",
+                        "FORCE N.table.tmp",
+                        "RENAME N.table.tmp",
                         "CREATE RESERVE",
                         "WRITE RESERVE",
                         "CREATE N.blob",
