@@ -1,5 +1,6 @@
 package io.stave.server.replica;
 
+import java.util.concurrent.CompletableFuture;
 import io.stave.Entry;
 import io.stave.Range;
 import io.stave.Snapshot;
@@ -24,8 +25,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Counts the keys of a replica's namespaces without a scan per request. A small namespace is counted directly, and one
- * that holds nearly all keys by subtraction. For any other, an exact count starts a {@link KeyTally}, which costs the
+ * Counts the keys of a replica's namespaces without a scan per request. A small namespace is counted directly, and the default
+ * namespace by subtraction if it holds nearly all keys. For any other, an exact count starts a {@link KeyTally}, which costs the
  * writer a lookup per key while it is in use. Estimates cost the writer nothing: they come from background scans.
  */
 final class KeyCounts {
@@ -35,7 +36,8 @@ final class KeyCounts {
 
     static final int ESTIMATE_SCAN_KEYS = 1_000;
 
-    private static final int SAMPLE_KEYS = 250;
+    /** How long the request that starts a namespace's first scan waits for it. */
+    private static final int FIRST_SCAN_TIMEOUT_MILLIS = 250;
 
     /** An estimate is kept this many times as long as its scan took. */
     private static final int REFRESH_FACTOR = 50;
@@ -48,17 +50,6 @@ final class KeyCounts {
     record Scope(Stave store, Slots slots, Namespace namespace) {
         long scan(long limit) {
             return KeyScans.count(store.prefix(namespace.prefix()), slots, limit);
-        }
-
-        /** The keys of all namespaces, less the share that a sample shows to belong to other shards. */
-        long guess() {
-            try (Range.Cursor<byte[]> keys = store.prefix(namespace.prefix()).keys()) {
-                long own = keys.stream()
-                        .limit(SAMPLE_KEYS)
-                        .filter(key -> slots.has(NamespacedKey.ofStored(key)))
-                        .count();
-                return store.peekStats().keys() * own / SAMPLE_KEYS;
-            }
         }
     }
 
@@ -200,27 +191,40 @@ final class KeyCounts {
         }
     }
 
-    /** Returns a possibly outdated count, in a time that is independent of the number of keys. */
+    /**
+     * Returns a possibly outdated count, in bounded time. Until the first scan ends, it is the number of keys seen so
+     * far: a guess from the store's total would tell a tenant about other namespaces.
+     */
     long estimate(Scope scope, boolean clean) {
         long keys = scope.scan(ESTIMATE_SCAN_KEYS);
-        if (keys < 0 && clean) {
+        if (keys < 0 && clean && scope.namespace.equals(Namespace.DEFAULT)) {
             keys = KeyScans.countBySubtraction(scope.store, scope.namespace, ESTIMATE_SCAN_KEYS);
         }
         if (keys >= 0) {
             estimates.remove(scope);
             return keys;
         }
-        Estimate estimate = estimates.computeIfAbsent(scope, unused -> new Estimate(scope.guess()));
+        boolean first = !estimates.containsKey(scope);
+        Estimate estimate = estimates.computeIfAbsent(scope, unused -> new Estimate(clean ? ESTIMATE_SCAN_KEYS : 0));
         if (System.nanoTime() - estimate.dueNanos >= 0 && estimate.refreshing.compareAndSet(false, true)) {
-            BACKGROUND.execute(() -> refresh(scope, estimate));
+            CompletableFuture<?> scan = CompletableFuture.runAsync(() -> refresh(scope, estimate), BACKGROUND);
+            if (first) { // on a copy, because a queued task is skipped if its future is complete
+                scan.copy().completeOnTimeout(null, FIRST_SCAN_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS).join();
+            }
         }
         return estimate.keys;
     }
 
     private static void refresh(Scope scope, Estimate estimate) {
         long began = System.nanoTime();
-        try {
-            estimate.keys = scope.scan(Long.MAX_VALUE);
+        try (Range.Cursor<byte[]> keys = scope.store.prefix(scope.namespace.prefix()).keys()) {
+            long seen = 0;
+            while (keys.hasNext()) {
+                if (scope.slots.has(NamespacedKey.ofStored(keys.next())) && ++seen > estimate.keys) {
+                    estimate.keys = seen;
+                }
+            }
+            estimate.keys = seen;
         } catch (StaveException | IllegalStateException e) {
             // The store was closed, or has reported the damage itself.
         } finally {
