@@ -1,5 +1,7 @@
 package io.stave.server.replica;
 
+import java.util.Objects;
+import io.stave.server.service.KeyState.Charge;
 import io.stave.Entry;
 import io.stave.Range;
 import io.stave.Snapshot;
@@ -31,23 +33,36 @@ import org.jspecify.annotations.Nullable;
  * Tracks the bytes of keys and values in namespaces with a storage quota. Expired keys are only noticed by a periodic
  * recount. Except for {@link #recount}, {@link #requireRoom} and {@link #arrive}, it is used by the writing thread,
  * which locks this object.
+ *
+ * <p>An open adopts the stored usage, which may include keys that have expired or moved to another shard. Until the
+ * next count, a write is rejected only if it exceeds the quota without those bytes.
  */
 final class QuotaUsage {
 
     private static final class Counter {
         private final Namespace namespace;
         private final long limit;
-        private final AtomicLong used = new AtomicLong();
+        private volatile UsageTally used = UsageTally.EMPTY;
+
+        /** During a count, the writes since its snapshot. */
+        private @Nullable UsageTally uncounted;
 
         /** Bytes of uploads that are on disk but not yet committed. */
         private final AtomicLong arriving = new AtomicLong();
 
-        /** Between a split and the next count, the part of the free room that belongs to the other shards. */
-        private volatile long ceded;
+        /** An upper bound on the adopted bytes that a count at the open would not have found. */
+        private volatile long doubtful;
 
         Counter(Namespace namespace, long limit) {
             this.namespace = namespace;
             this.limit = limit;
+        }
+
+        void charge(Charge charge, long now) {
+            used = used.rebased(now).plus(charge);
+            if (uncounted != null) {
+                uncounted = uncounted.plus(charge);
+            }
         }
     }
 
@@ -58,18 +73,22 @@ final class QuotaUsage {
     private static final long MAX_RECOUNT_INTERVAL_NANOS = 600 * SECOND;
     private static final long UPLOAD_TIMEOUT_NANOS = 600 * SECOND;
 
-    /** After a split, a store up to this size is counted while it opens; clients must not wait for a larger one. */
-    static final long QUICK_COUNT_BYTES = 16L << 20;
+    /** After a split, usage up to this size is counted during the open; clients must not wait for more. */
+    static final long QUICK_COUNT_BYTES = 4L << 20;
 
     private final List<Counter> counters;
 
-    /** The slots that the counters cover, which determine this shard's fraction of each quota. */
+    /** The slots that determine this shard's fraction of each quota. */
+    private volatile Slots ownSlots = Slots.ALL;
+
+    /** The slots that the counters cover. */
     private volatile Slots countedSlots = Slots.ALL;
 
     /** Changes whenever the counters are replaced, which outdates a running count. Guarded by this. */
     private long generation;
 
-    private volatile boolean refused;
+    /** Whether a write has run into a quota since the last recount. Shared with dry runs. */
+    private final AtomicBoolean limitReached;
 
     /** By chunk id. */
     private final Map<Long, PendingChunks> uploads = new HashMap<>();
@@ -82,6 +101,11 @@ final class QuotaUsage {
 
     /** Sets the byte limits of namespaces. Their usage is known after {@link #load}. */
     QuotaUsage(Map<Namespace, Long> limits) {
+        this(limits, new AtomicBoolean());
+    }
+
+    private QuotaUsage(Map<Namespace, Long> limits, AtomicBoolean limitReached) {
+        this.limitReached = limitReached;
         this.counters = limits.entrySet().stream()
                 .map(limit -> new Counter(limit.getKey(), limit.getValue()))
                 .collect(Collectors.toCollection(ArrayList::new));
@@ -104,12 +128,12 @@ final class QuotaUsage {
 
     /** {@return a copy for a dry run} */
     synchronized QuotaUsage copy() {
-        QuotaUsage copy = new QuotaUsage(Map.of());
-        copy.countedSlots = countedSlots;
+        QuotaUsage copy = new QuotaUsage(Map.of(), limitReached);
+        copy.ownSlots = ownSlots;
         for (Counter counter : counters) {
             Counter same = new Counter(counter.namespace, counter.limit);
-            same.used.set(counter.used.get());
-            same.ceded = counter.ceded;
+            same.used = counter.used;
+            same.doubtful = counter.doubtful;
             copy.counters.add(same);
         }
         return copy;
@@ -133,14 +157,20 @@ final class QuotaUsage {
     }
 
     private void requireRoom(Counter counter, long change, long arriving) {
-        double share = (double) countedSlots.count() / Slots.COUNT;
-        long limit = (long) (counter.limit * share) - counter.ceded;
-        if (change > 0 && counter.used.get() + arriving + change > limit) {
-            refused = true;
+        double share = (double) ownSlots.count() / Slots.COUNT;
+        long limit = (long) (counter.limit * share);
+        long doubtful = counter.doubtful; // read first, since a count clears it last
+        long used = counter.used.bytes();
+        if (change <= 0 || used + arriving + change <= limit) {
+            return;
+        }
+        limitReached.set(true);
+        long certain = Math.max(0, used - doubtful);
+        if (certain + arriving + change > limit) {
             throw new ServiceException(
                     Reason.QUOTA_EXCEEDED,
                     "the namespace " + counter.namespace + " is limited to " + limit + " bytes"
-                            + (limit < counter.limit ? " in this shard" : "") + ", has " + counter.used
+                            + (limit < counter.limit ? " in this shard" : "") + ", has " + (doubtful > 0 ? "at least " : "") + certain
                             + (arriving == 0 ? "" : " and " + arriving + " that are being uploaded")
                             + ", and this needs "
                             + change + " more; delete something first");
@@ -206,21 +236,23 @@ final class QuotaUsage {
     }
 
     /** Records in a write how it changes its namespace's usage. */
-    @Nullable
-    Counter measure(Write write, KeyState state) {
-        Counter counter = of(write.key);
-        if (counter != null) {
-            write.change = bytes(write.key, write.value) - bytes(write.key, state.get(write.key));
+    void measure(Write write, KeyState state) {
+        if (of(write.key) != null) {
+            Value old = state.get(write.key);
+            write.charge =
+                    new Charge(bytes(write.key, old), expiry(old), bytes(write.key, write.value), expiry(write.value));
         }
-        return counter;
+    }
+
+    private Counter counterOf(Write measured) {
+        return Objects.requireNonNull(of(measured.key));
     }
 
     /** Charges writes that have been measured. */
     void add(List<Write> writes) {
         for (Write write : writes) {
-            Counter counter = write.change == 0 ? null : of(write.key);
-            if (counter != null) {
-                counter.used.addAndGet(write.change);
+            if (write.charge != null) {
+                counterOf(write).charge(write.charge, write.time);
             }
         }
     }
@@ -231,40 +263,32 @@ final class QuotaUsage {
      * @throws ServiceException if the quota would be exceeded
      */
     void add(Write write, KeyState state) {
-        Counter counter = measure(write, state);
-        if (counter == null) {
-            return;
+        measure(write, state);
+        Charge charge = write.charge;
+        if (charge != null) {
+            Counter counter = counterOf(write);
+            requireRoom(counter, charge.newBytes() - charge.oldBytes(), 0);
+            counter.charge(charge, write.time);
         }
-        requireRoom(counter, write.change, 0);
-        counter.used.addAndGet(write.change);
     }
 
     /** Releases the charge of a write that is rolled back. */
-    void remove(Write write) {
-        Counter counter = write.change == 0 ? null : of(write.key);
-        if (counter != null) {
-            counter.used.addAndGet(-write.change);
+    synchronized void remove(Write write) {
+        if (write.charge != null) {
+            counterOf(write).charge(write.charge.reversed(), write.time);
         }
+    }
+
+    private static long expiry(@Nullable Value value) {
+        return value == null ? Value.NEVER : value.expiry();
     }
 
     private static long bytes(NamespacedKey key, @Nullable Value value) {
         return value == null ? 0 : key.stored().length + value.length();
     }
 
-    /** Records that a dry run was rejected. */
-    synchronized void refused() {
-        refused = true;
-    }
-
-    /** Whether a write was rejected since the last call, possibly because expired keys are still counted. */
-    private synchronized boolean hasRefused() {
-        boolean since = refused;
-        refused = false;
-        return since;
-    }
-
     /**
-     * Recounts to account for expired keys: every ten minutes, after a split, and soon after a rejection, since a cache
+     * Recounts to account for expired keys: every ten minutes, after a split, and soon after a quota is reached, since a cache
      * would otherwise stay full of expired entries. Runs at most a tenth of the time. Call once per second.
      */
     void recount(Stave store, Slots slots) {
@@ -275,7 +299,7 @@ final class QuotaUsage {
             long began = System.nanoTime();
             expireUploads(began);
             boolean due = !slots.equals(countedSlots)
-                    || (began - next >= 0 && (hasRefused() || began - counted > MAX_RECOUNT_INTERVAL_NANOS));
+                    || (began - next >= 0 && (limitReached.getAndSet(false) || began - counted > MAX_RECOUNT_INTERVAL_NANOS));
             if (due && slots.count() > 0) { // A parent without slots keeps its usage for the child to inherit.
                 count(store, slots);
                 counted = System.nanoTime();
@@ -290,72 +314,73 @@ final class QuotaUsage {
     synchronized void load(Stave store, Slots slots, @Nullable StoredUsage stored) {
         generation++;
         if (stored == null
-                || !counters.stream().allMatch(counter -> stored.bytes().containsKey(counter.namespace))
+                || !counters.stream().allMatch(counter -> stored.tallies().containsKey(counter.namespace))
                 || (!stored.slots().equals(slots)
                         && (stored.slots().count() == 0
-                                || store.peekStats().space().liveBytes() <= QUICK_COUNT_BYTES))) {
+                                || stored.totalBytes() <= QUICK_COUNT_BYTES))) {
             count(store, slots);
-        } else {
-            countedSlots = stored.slots();
-            double lost = 1 - (double) slots.count() / Math.max(1, countedSlots.count());
+            return;
+        }
+        ownSlots = slots;
+        countedSlots = stored.slots();
+        try (Snapshot now = store.snapshot()) {
             for (Counter counter : counters) {
-                counter.used.set(stored.bytes().getOrDefault(counter.namespace, 0L));
-                double room = (double) counter.limit * countedSlots.count() / Slots.COUNT - counter.used.get();
-                counter.ceded = (long) (Math.max(0, room) * Math.max(0, lost));
+                UsageTally used = stored.tallies().getOrDefault(counter.namespace, UsageTally.EMPTY);
+                counter.used = used;
+                // With hash tags, any part of the parent's keys may be in the other shards.
+                counter.doubtful = slots.equals(countedSlots) ? used.mayHaveExpired(now.time().toEpochMilli()) : used.bytes();
             }
         }
     }
 
     /** {@return the usage to store, including writes that are measured but not yet charged} */
     synchronized StoredUsage toStored(List<Write> uncharged) {
-        Map<Namespace, Long> bytes = new HashMap<>();
-        counters.forEach(counter -> bytes.put(counter.namespace, counter.used.get()));
-        for (Write write : uncharged) {
-            Counter counter = write.change == 0 ? null : of(write.key);
-            if (counter != null) {
-                bytes.merge(counter.namespace, write.change, Long::sum);
-            }
-        }
-        return new StoredUsage(countedSlots, bytes);
+        QuotaUsage charged = uncharged.isEmpty() ? this : copy();
+        charged.add(uncharged);
+        Map<Namespace, UsageTally> tallies = new HashMap<>();
+        charged.counters.forEach(counter -> tallies.put(counter.namespace, counter.used));
+        return new StoredUsage(countedSlots, tallies);
     }
 
     /** Recounts the keys in these slots without blocking writes, and scales the quotas to the slots' share. */
     void count(Stave store, Slots slots) {
         long started;
-        List<Long> before;
         Snapshot snapshot;
         synchronized (this) {
             snapshot = store.snapshot();
             started = ++generation;
-            before = counters.stream().map(counter -> counter.used.get()).toList();
+            UsageTally none = UsageTally.startingAt(snapshot.time().toEpochMilli());
+            counters.forEach(counter -> counter.uncounted = none);
         }
-        long[] corrections = new long[before.size()];
+        List<UsageTally> found;
         try (snapshot) {
-            for (int i = 0; i < before.size(); i++) {
-                Counter counter = counters.get(i);
-                long bytes = 0;
-                try (Range.Cursor<Entry> entries =
-                        snapshot.prefix(counter.namespace.prefix()).entries()) {
-                    while (entries.hasNext()) {
-                        Entry entry = entries.next();
-                        if (!slots.has(NamespacedKey.ofStored(entry.key()))) {
-                            continue;
-                        }
-                        Value value = ValueCodec.decode(ByteBuffer.wrap(entry.value()), entry.version());
-                        bytes += entry.key().length + value.length();
-                    }
-                }
-                corrections[i] = bytes - before.get(i);
-            }
+            found = counters.stream().map(counter -> scan(snapshot, counter.namespace, slots)).toList();
         }
         synchronized (this) {
             if (generation == started) {
-                for (int i = 0; i < corrections.length; i++) {
-                    counters.get(i).used.addAndGet(corrections[i]);
-                    counters.get(i).ceded = 0;
+                for (int i = 0; i < found.size(); i++) {
+                    Counter counter = counters.get(i);
+                    counter.used = found.get(i).plus(Objects.requireNonNull(counter.uncounted));
+                    counter.uncounted = null;
+                    counter.doubtful = 0;
                 }
+                ownSlots = slots;
                 countedSlots = slots;
             }
         }
+    }
+
+    private static UsageTally scan(Snapshot snapshot, Namespace namespace, Slots slots) {
+        UsageTally tally = UsageTally.startingAt(snapshot.time().toEpochMilli());
+        try (Range.Cursor<Entry> entries = snapshot.prefix(namespace.prefix()).entries()) {
+            while (entries.hasNext()) {
+                Entry entry = entries.next();
+                if (slots.has(NamespacedKey.ofStored(entry.key()))) {
+                    Value value = ValueCodec.decode(ByteBuffer.wrap(entry.value()), entry.version());
+                    tally = tally.plus(entry.key().length + value.length(), value.expiry());
+                }
+            }
+        }
+        return tally;
     }
 }

@@ -293,7 +293,6 @@ public final class Replica extends AbstractReplica {
                     new LocalApplyBatch(store, usage.copy(), time(), 0).apply(transaction.at(state.times(time())));
         } catch (ServiceException | StaveException e) {
             if (e instanceof ServiceException known && known.reason() == Reason.QUOTA_EXCEEDED) {
-                usage.refused();
                 return known;
             }
         }

@@ -53,7 +53,7 @@ final class ReplicatedApplyBatch extends ApplyBatch {
     @Override
     void onWrite(Write write) {
         if (usage.isLimited()) {
-            var unused = usage.measure(write, this);
+            usage.measure(write, this);
         }
         write.setVersion(version);
     }

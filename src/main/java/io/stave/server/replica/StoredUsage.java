@@ -1,5 +1,11 @@
 package io.stave.server.replica;
 
+import java.nio.charset.StandardCharsets;
+import java.io.ByteArrayOutputStream;
+import java.io.UncheckedIOException;
+import java.io.IOException;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.CodedInputStream;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Slots;
@@ -9,35 +15,49 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The persistent form of {@link QuotaUsage}: the slots (8 bytes), then each namespace's key prefix and bytes (8).
+ * The persistent form of {@link QuotaUsage}: the slots (8 bytes), then each namespace's key prefix and tally.
  *
  * @param slots the slots that were counted; after a split they differ from the replica's until the next recount
  */
-record StoredUsage(Slots slots, Map<Namespace, Long> bytes) {
+record StoredUsage(Slots slots, Map<Namespace, UsageTally> tallies) {
 
-    byte[] encode() {
-        byte[] range = slots.encode();
-        int length = range.length
-                + bytes.keySet().stream()
-                        .mapToInt(namespace -> namespace.prefix().length + Long.BYTES)
-                        .sum();
-        ByteBuffer out = ByteBuffer.allocate(length).put(range);
-        bytes.forEach((namespace, used) -> out.put(namespace.prefix()).putLong(used));
-        return out.array();
+    private static final int BUFFER_BYTES = 128;
+
+    long totalBytes() {
+        return tallies.values().stream().mapToLong(UsageTally::bytes).sum();
     }
 
-    /** Decodes the rest of a buffer; returns null if it is empty. */
-    static @Nullable StoredUsage decode(ByteBuffer in) {
-        if (!in.hasRemaining()) {
+    byte[] encode() {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        CodedOutputStream out = CodedOutputStream.newInstance(bytes, BUFFER_BYTES);
+        try {
+            out.writeRawBytes(slots.encode());
+            for (Map.Entry<Namespace, UsageTally> tally : tallies.entrySet()) {
+                out.writeByteArrayNoTag(tally.getKey().prefix());
+                tally.getValue().encode(out);
+            }
+            out.flush();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.toByteArray();
+    }
+
+    /** Decodes the rest of a buffer; returns null if it holds no usage. */
+    static @Nullable StoredUsage decode(ByteBuffer bytes) {
+        if (!bytes.hasRemaining()) {
             return null;
         }
-        Slots slots = Slots.decode(in);
-        Map<Namespace, Long> bytes = new HashMap<>();
-        while (in.hasRemaining()) {
-            byte[] prefix = new byte[1 + in.get(in.position())];
-            in.get(prefix);
-            bytes.put(NamespacedKey.ofStored(prefix).namespace(), in.getLong());
+        Slots slots = Slots.decode(bytes);
+        Map<Namespace, UsageTally> tallies = new HashMap<>();
+        CodedInputStream in = CodedInputStream.newInstance(bytes);
+        try {
+            while (!in.isAtEnd()) {
+                tallies.put(NamespacedKey.ofStored(in.readByteArray()).namespace(), UsageTally.decode(in));
+            }
+        } catch (IOException e) {
+            return null;
         }
-        return new StoredUsage(slots, bytes);
+        return new StoredUsage(slots, tallies);
     }
 }

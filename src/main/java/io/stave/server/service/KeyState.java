@@ -5,6 +5,13 @@ import org.jspecify.annotations.Nullable;
 /** The state that commands are applied to: all keys as of the command's position in the log. */
 public abstract class KeyState {
 
+    /** The size and expiry of a key with its value, before and after a write. */
+    public record Charge(long oldBytes, long oldExpiry, long newBytes, long newExpiry) {
+        public Charge reversed() {
+            return new Charge(newBytes, newExpiry, oldBytes, oldExpiry);
+        }
+    }
+
     /** A single write, whose version is assigned when it reaches the store. */
     public static class Write {
         public final NamespacedKey key;
@@ -12,8 +19,8 @@ public abstract class KeyState {
         /** Null for a delete, and cleared once stored, since results keep this object only for its version. */
         public @Nullable Value value;
 
-        /** The growth of the namespace in bytes, if it has a quota. */
-        public long change;
+        /** Null unless the namespace has a quota. */
+        public @Nullable Charge charge;
 
         /**
          * Whether its version is never reported. If so, a later write of the key in the same batch may supersede it.

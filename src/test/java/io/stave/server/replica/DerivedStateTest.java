@@ -1,5 +1,6 @@
 package io.stave.server.replica;
 
+import java.util.function.Supplier;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -138,7 +139,7 @@ class DerivedStateTest {
     }
 
     private static long used(AbstractReplica replica) {
-        return replica.usage.toStored(List.of()).bytes().get(SHOP);
+        return replica.usage.toStored(List.of()).tallies().get(SHOP).bytes();
     }
 
     private void runAndClose(AbstractReplica replica, Command... commands) {
@@ -166,6 +167,35 @@ class DerivedStateTest {
         assertOpens(start.apply(QUOTA), 30, 1);
         runAndClose(start.apply(Map.of(Namespace.DEFAULT, 5L)), put(3, 40));
         assertOpens(start.apply(QUOTA), 70, 2);
+    }
+
+    private static void assertRoom(AbstractReplica replica, long bytes) {
+        QuotaUsage dryRun = replica.usage.copy();
+        dryRun.requireRoom(key(0), null, bytes - KEY_BYTES);
+        assertThrows(ServiceException.class, () -> dryRun.requireRoom(key(0), null, bytes - KEY_BYTES + 1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void keysThatExpiredBeforeAStartDoNotCount(boolean clustered) {
+        Supplier<AbstractReplica> start = () -> clustered ? replica("a", QUOTA) : standalone("a", QUOTA);
+        now = 1L << 40;
+        runAndClose(start.get(), expiring(1, now + 9_000), expiring(2, now + 9_000), expiring(3, now + 60_000));
+        runAndClose(start.get(), put(2, 100), expiring(4, now + 15_000));
+        now += 10_000;
+        runAndClose(start.get(), new Delete(key(5))); // advances the log time
+        try (AbstractReplica replica = start.get()) {
+            replica.recount();
+            assertRoom(replica, QUOTA.get(SHOP) - 110); // Key 4 shares a bucket with key 1.
+            assertEquals(0, valuesRead);
+            replica.recount();
+            assertRoom(replica, QUOTA.get(SHOP) - 120);
+            now += 10_000;
+            run(replica, new Delete(key(5)));
+        }
+        try (AbstractReplica replica = start.get()) {
+            assertRoom(replica, QUOTA.get(SHOP) - 110);
+        }
     }
 
     @Test
@@ -211,7 +241,7 @@ class DerivedStateTest {
     }
 
     @Test
-    void largeChildShardOpensWithItsParentsUsageAndThenRecounts() {
+    void largeChildShardIsNotChargedForItsParentsKeysUntilItHasCountedItsOwn() {
         int keys = (int) (QuotaUsage.QUICK_COUNT_BYTES >> 20) + 1;
         Slots half = new Slots(0, Slots.COUNT / 2);
         long moved = IntStream.range(0, keys).filter(i -> half.has(key(i))).count();
@@ -226,13 +256,9 @@ class DerivedStateTest {
         ReplicaState.inherit(directory.resolve("a"), child);
         try (Replica replica = replica("a", QUOTA)) {
             assertEquals(0, valuesRead);
-            assertEquals(
-                    new StoredUsage(Slots.ALL, Map.of(SHOP, (long) keys << 20)), replica.usage.toStored(List.of()));
-            long room = QUOTA.get(SHOP) - ((long) keys << 20);
-            replica.usage.requireRoom(key(0), null, room / 3);
-            assertThrows(ServiceException.class, () -> replica.usage.requireRoom(key(0), null, 2 * room / 3));
+            assertRoom(replica, QUOTA.get(SHOP) / 2);
             replica.recount();
-            assertEquals(new StoredUsage(half, Map.of(SHOP, moved << 20)), replica.usage.toStored(List.of()));
+            assertRoom(replica, QUOTA.get(SHOP) / 2 - (moved << 20));
             assertEquals(moved, replica.count(half, SHOP));
         }
     }
@@ -277,7 +303,6 @@ class DerivedStateTest {
         int keys = 3 * KeyCounts.ESTIMATE_SCAN_KEYS;
         try (LocalReplica server = standalone("a", Map.of())) {
             run(server, IntStream.range(0, keys).mapToObj(i -> put(i, 10)).toArray(Command[]::new));
-            assertEquals(keys, server.estimateCount(Slots.ALL, SHOP));
             run(
                     server,
                     IntStream.range(0, keys)
@@ -288,7 +313,7 @@ class DerivedStateTest {
                 keysRead = 0;
                 estimate = server.estimateCount(Slots.ALL, SHOP);
                 assertTrue(keysRead < keys);
-                assertTrue(estimate >= keys, "the first estimate counts all namespaces");
+                assertTrue(estimate <= keys, "the estimate includes another namespace");
             } while (estimate != keys);
         }
     }
