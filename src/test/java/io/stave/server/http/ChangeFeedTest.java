@@ -233,10 +233,21 @@ class ChangeFeedTest {
         assertEquals(List.of(500_000, 500_000, 500_000, 500_000, 500_000, -2_000_000), lengths);
     }
 
+    private double latencySeconds() throws IOException, InterruptedException {
+        return CLIENT.send(request("/metrics").build(), BodyHandlers.ofString()).body().lines()
+                .filter(line -> line.startsWith("stave_server_requests_seconds_sum{command=\"changes\""))
+                .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+                .sum();
+    }
+
     @Test
-    void longPollReturnsEmptyOnTimeout() throws Exception {
+    void longPollReturnsEmptyOnTimeoutAndIsNotSlow() throws Exception {
         String cursor = changes("").getString("cursor");
+        double before = latencySeconds();
+        long began = System.nanoTime();
         JsonObject response = changes("wait=1&after=" + cursor);
+        double elapsed = (System.nanoTime() - began) / 1e9;
+        assertTrue(latencySeconds() - before < elapsed - 0.9, "the wait counts as latency");
         assertEquals(List.of(), keys(response));
         put("a", "1");
         assertEquals(List.of("a"), keys(changes("wait=1m&after=" + response.getString("cursor"))));

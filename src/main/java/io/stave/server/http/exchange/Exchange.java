@@ -316,7 +316,7 @@ public final class Exchange {
         return request.version() != HttpVersion.HTTP_1_0 && header(EXPECT) != null;
     }
 
-    /** Restarts the latency timer once the body has arrived, so that upload time is not counted. */
+    /** Restarts the latency timer after an upload or a long poll, whose duration is up to the client. */
     public void received() {
         began = System.nanoTime();
     }

@@ -101,6 +101,9 @@ public final class ChangeFeed {
             if (exchange.isGone()) {
                 return;
             }
+            if (query.waitMillis() > 0) {
+                exchange.received(); // A wait that the client asked for is not latency.
+            }
             if (failure != null) {
                 exchange.fail(explain(failure));
                 return;
