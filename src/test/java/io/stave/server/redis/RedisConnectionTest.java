@@ -1,5 +1,8 @@
 package io.stave.server.redis;
 
+import io.stave.server.service.Slots;
+import io.stave.server.service.ShardInfo;
+import io.stave.server.service.MemberState;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -518,6 +521,29 @@ class RedisConnectionTest {
             }
             assertEquals(2, bare.reads("hit"));
             assertEquals(1, bare.reads("miss"));
+        } finally {
+            vertx.close().toCompletionStage().toCompletableFuture().join();
+        }
+    }
+
+    /** Just after a split, no node has reported a replica of the new shard. */
+    @Test
+    void slotRangeWithoutAKnownReplicaNamesThisNode(@TempDir Path directory) throws IOException {
+        MemberState self = new MemberState("127.0.0.1:1", true, true, 1, 1, 0, 0, 0, 0, 0, false, MemberState.Data.EQUAL, 0, "", "", "127.0.0.1:2", "", 0, 0, 0, 0, "", true, "", MemberState.Participation.ACTIVE);
+        Vertx vertx = Vertx.vertx();
+        try (StandaloneService store = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of())) {
+            KeyValueService node = (KeyValueService) Proxy.newProxyInstance(
+                    KeyValueService.class.getClassLoader(),
+                    new Class<?>[] {KeyValueService.class},
+                    (proxy, method, arguments) -> switch (method.getName()) {
+                        case "members" -> List.of(self);
+                        case "shardList" -> List.of(new ShardInfo(2, Slots.ALL, false, List.of(), 0));
+                        default -> method.invoke(store, arguments);
+                    });
+            BareFrontEnd bare = BareFrontEnd.start(vertx, node, new AccessControl(directory), new MemoryBudget());
+            try (RawClient client = new RawClient(bare.port)) {
+                assertEquals("[[:0, :16383, [127.0.0.1, :2, " + client.call("CLUSTER", "MYID") + ", []]]]", client.call("CLUSTER", "SLOTS"));
+            }
         } finally {
             vertx.close().toCompletionStage().toCompletableFuture().join();
         }

@@ -84,7 +84,7 @@ final class ClusterCommands {
         return id.substring(0, ID_LENGTH);
     }
 
-    /** Returns the nodes that serve the Redis protocol, by cluster address. */
+    /** Returns the nodes that serve the Redis protocol, by cluster address, this node first. */
     private static Map<String, Node> nodes(List<MemberState> members) {
         Map<String, Node> nodes = new LinkedHashMap<>();
         for (MemberState member : members) {
@@ -101,9 +101,13 @@ final class ClusterCommands {
         return nodes;
     }
 
-    /** Returns a shard's nodes that serve the Redis protocol, leader first. */
+    /**
+     * Returns a shard's nodes that serve the Redis protocol, leader first. Clients reject a range without a node, so if
+     * none is known, as just after a split, this node stands in and forwards the requests.
+     */
     private static List<Node> of(ShardInfo shard, Map<String, Node> nodes) {
-        return shard.nodes().stream().filter(nodes::containsKey).map(nodes::get).collect(Collectors.toList());
+        List<Node> own = shard.nodes().stream().filter(nodes::containsKey).map(nodes::get).toList();
+        return own.isEmpty() ? nodes.values().stream().limit(1).toList() : own;
     }
 
     private static void slots(List<ShardInfo> shards, Map<String, Node> nodes, RespOutput out) {
