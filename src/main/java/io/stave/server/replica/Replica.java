@@ -126,9 +126,6 @@ public final class Replica extends AbstractReplica {
                 .clock(clock));
         try {
             ReplicaState found = ReplicaState.of(opened);
-            if (!isAtSplit(opened, found)) {
-                awaitKeydir(opened);
-            }
             if (found.index() == 0 && opened.stats().keys() > 0) {
                 throw new ServiceException(Reason.DAMAGED, "the store does not belong to a replica");
             }
@@ -139,17 +136,6 @@ public final class Replica extends AbstractReplica {
             opened.close();
             throw e;
         }
-    }
-
-    /** Clients wait for a new child shard, and its size is ignored until the keys of other shards are deleted. */
-    private static boolean isAtSplit(Stave store, ReplicaState state) {
-        Value slots = ApplyBatch.read(store, Slots.KEY);
-        return slots != null && slots.version() == state.version();
-    }
-
-    /** Splits need exact live bytes, and a replica whose keydir cannot be loaded must fail here to be replaced. */
-    private static void awaitKeydir(Stave store) {
-        RecoveryReport unused = store.recoveryReport();
     }
 
     private static long earliestSplit(Stave store) {

@@ -1,5 +1,7 @@
 package io.stave.server.replica;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -299,8 +301,9 @@ class SplitTest {
         assertTrue(limit.get() >= 35 * 1_000_000_000L, limit + " bytes");
     }
 
-    @Test
-    void newChildShardServesBeforeItsKeydirIsLoaded() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void replicaServesBeforeItsKeydirIsLoaded(boolean restarted) throws IOException {
         Path made = directory.resolve("child");
         try (Replica parent = open("parent")) {
             write(parent, 1);
@@ -308,6 +311,11 @@ class SplitTest {
             apply(parent, SPLIT);
             parent.checkpoint(made, file -> false);
             ReplicaState.inherit(made, parent.children().get(0));
+        }
+        if (restarted) {
+            try (Replica child = open("child")) {
+                apply(child, PUT);
+            }
         }
         try (Stave store = Engine.open(RealDirectory.open(made), Options.defaults(), EngineSettings.INLINE)) {
             StoreInternals.saveImage(store);

@@ -1,5 +1,6 @@
 package io.stave.server.cluster.route;
 
+import io.stave.Stave;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.Stats;
 import io.stave.StaveException;
@@ -63,8 +64,14 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
     /** The store's live bytes at the last measurement. */
     private volatile long bytes;
 
-    /** The replica's slots when it last held no foreign keys; null if that has not happened yet. */
-    private volatile @Nullable Slots cleaned;
+    private record Contents(Stave store, Slots slots) {
+        Contents(Replica replica) {
+            this(replica.store(), replica.slots());
+        }
+    }
+
+    /** When the live bytes were last known to be exact; null if they have not been yet. */
+    private volatile @Nullable Contents cleaned;
 
     /** The last tick appended to expire keys. Confined to the {@link KeyEventSource} thread. */
     private CompletableFuture<?> ticking = CompletableFuture.completedFuture(null);
@@ -410,11 +417,11 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
     }
 
     /**
-     * The live bytes at the last measurement. Returns 0 while the store may still hold keys from before a split, which
-     * must not trigger another split.
+     * The live bytes at the last measurement. Returns 0 while they may include keys from before a split or, until the
+     * keydir is loaded, garbage. Neither must trigger a split.
      */
     public long bytes() {
-        return replica().slots().equals(cleaned) ? bytes : 0;
+        return new Contents(replica()).equals(cleaned) ? bytes : 0;
     }
 
     /**
@@ -425,10 +432,11 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
      */
     public void deleteForeign(Runnable pause) {
         Replica replica = replica();
-        Slots own = replica.slots();
+        Contents own = new Contents(replica);
         boolean areMade = replica.children().isEmpty();
         replica.deleteForeign(pause);
         if (areMade && !own.equals(cleaned)) {
+            Stats unusedStats = own.store.stats(); // waits for the keydir
             long unused = measure();
             cleaned = own;
         }
