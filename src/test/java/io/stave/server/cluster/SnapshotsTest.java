@@ -1,5 +1,6 @@
 package io.stave.server.cluster;
 
+import org.junit.jupiter.api.Timeout;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -141,6 +142,30 @@ class SnapshotsTest extends TestNodes {
         assertFalse(searched.get());
         nodes.get(0).shards().local(3).deleteForeign(() -> searched.set(true));
         assertTrue(searched.get());
+    }
+
+    @Test
+    @Tag("long")
+    void idleGroupReplacesASnapshotOfDataThatWasSplitOff() throws Exception {
+        useFreshCluster();
+        for (int i = 0; i < 4; i++) {
+            run(0, new Put(key("k" + i), new byte[500_000]));
+        }
+        splitInto(2);
+        LocalShard home = nodes.get(0).shards().home();
+        until(() -> home.replica().children().isEmpty() && snapshot(nodes.get(0)));
+        Node raftNode = NodeManager.getInstance().get("data", home.member().self());
+        raftNode.getOptions().setSnapshotLogIndexMargin(1_000);
+        long taken = home.context().snapshots().get();
+
+        home.deleteForeign(() -> {});
+        var unused = home.replica().store().merge();
+
+        until(() -> {
+            home.deleteForeign(() -> {});
+            raftNode.snapshot(status -> {}); // as JRaft's timer does
+            return home.context().snapshots().get() > taken;
+        });
     }
 
     @Test

@@ -74,6 +74,7 @@ public final class RaftMember implements AutoCloseable {
     private int margin = RaftNodeOptions.SNAPSHOT_ENTRIES;
 
     private int snapshotTicks;
+    private volatile boolean snapshotPinsGarbage;
 
     /** Seconds without a leader since this node was one; negative if another node was the last leader. */
     private int leaderlessSeconds = -1;
@@ -333,7 +334,7 @@ public final class RaftMember implements AutoCloseable {
                 ? snapshotTicks++ % SECONDS_BETWEEN_SNAPSHOTS == 0
                 : !wait && (bytes - bytesBefore > MAX_LOG_BYTES || index - entriesBefore > MAX_LOG_ENTRIES);
         // The margin also governs JRaft's periodic snapshots.
-        int next = wait ? Integer.MAX_VALUE : now || frees ? 0 : RaftNodeOptions.SNAPSHOT_ENTRIES;
+        int next = wait ? Integer.MAX_VALUE : now || frees || snapshotPinsGarbage ? 0 : RaftNodeOptions.SNAPSHOT_ENTRIES;
         if (next != margin) {
             margin = next;
             node.getOptions().setSnapshotLogIndexMargin(next);
@@ -343,6 +344,12 @@ public final class RaftMember implements AutoCloseable {
             entriesBefore = index;
             node.snapshot(status -> {});
         }
+    }
+
+    /** Returns whether the snapshot keeps much deleted data on disk. If so, one new entry makes a periodic one due. */
+    public boolean checkSnapshotGarbage() {
+        snapshotPinsGarbage = files().snapshotPinsGarbage();
+        return snapshotPinsGarbage;
     }
 
     /**

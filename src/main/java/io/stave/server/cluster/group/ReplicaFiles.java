@@ -1,5 +1,6 @@
 package io.stave.server.cluster.group;
 
+import java.util.stream.Stream;
 import io.stave.engine.io.DurableFiles;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.server.cluster.machine.Directories;
@@ -26,6 +27,8 @@ public final class ReplicaFiles {
 
     /** Holds the {@link Replica#cleanupMark}. It is not in the store, whose records must be equal on all replicas. */
     private static final String CLEANED = "cleaned";
+
+    private static final long MIN_PINNED_BYTES = 1 << 20;
 
     private final Path root;
     private final Replica replica;
@@ -56,6 +59,22 @@ public final class ReplicaFiles {
     private String savedMark() throws IOException {
         Path file = root.resolve(CLEANED);
         return Files.exists(file) ? Files.readString(file, StandardCharsets.ISO_8859_1) : "";
+    }
+
+    /** Whether over a quarter of the Raft snapshot is segments that the store has since deleted. */
+    boolean snapshotPinsGarbage() {
+        long total = 0;
+        long pinned = 0;
+        try (Stream<Path> files = Files.walk(Path.of(RaftNodeOptions.snapshots(root)))) {
+            for (Path segment : files.filter(file -> file.toString().endsWith(".seg")).toList()) {
+                long bytes = Files.size(segment);
+                total += bytes;
+                pinned += Files.exists(ReplicaStateMachine.data(root).resolve(segment.getFileName())) ? 0 : bytes;
+            }
+        } catch (IOException | UncheckedIOException e) {
+            return false; // The snapshot is being replaced.
+        }
+        return pinned > Math.max(MIN_PINNED_BYTES, total / 4);
     }
 
     /** Creates a copy that may leave this node. It verifies the files that no Raft snapshot has verified yet. */

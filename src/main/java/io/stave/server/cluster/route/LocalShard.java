@@ -440,6 +440,9 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
             long unused = measure();
             cleaned = own;
         }
+        if (member().checkSnapshotGarbage()) {
+            var unused = toLeader.execute(TICK); // An idle group takes no snapshot.
+        }
     }
 
     /** Sets whether a follower of this leader needs a snapshot. */
