@@ -1,6 +1,5 @@
 package io.stave.server.replica;
 
-import java.util.concurrent.CompletableFuture;
 import io.stave.Entry;
 import io.stave.Range;
 import io.stave.Snapshot;
@@ -17,6 +16,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -25,9 +25,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Counts the keys of a replica's namespaces without a scan per request. A small namespace is counted directly, and the default
- * namespace by subtraction if it holds nearly all keys. For any other, an exact count starts a {@link KeyTally}, which costs the
- * writer a lookup per key while it is in use. Estimates cost the writer nothing: they come from background scans.
+ * Counts the keys of a replica's namespaces without a scan per request. A small namespace is counted directly, and the
+ * default namespace by subtraction if it holds nearly all keys. For any other, an exact count starts a
+ * {@link KeyTally}, which costs the writer a lookup per key while it is in use. Estimates cost the writer nothing: they
+ * come from background scans.
  */
 final class KeyCounts {
 
@@ -209,7 +210,9 @@ final class KeyCounts {
         if (System.nanoTime() - estimate.dueNanos >= 0 && estimate.refreshing.compareAndSet(false, true)) {
             CompletableFuture<?> scan = CompletableFuture.runAsync(() -> refresh(scope, estimate), BACKGROUND);
             if (first) { // on a copy, because a queued task is skipped if its future is complete
-                scan.copy().completeOnTimeout(null, FIRST_SCAN_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS).join();
+                scan.copy()
+                        .completeOnTimeout(null, FIRST_SCAN_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                        .join();
             }
         }
         return estimate.keys;
@@ -217,7 +220,8 @@ final class KeyCounts {
 
     private static void refresh(Scope scope, Estimate estimate) {
         long began = System.nanoTime();
-        try (Range.Cursor<byte[]> keys = scope.store.prefix(scope.namespace.prefix()).keys()) {
+        try (Range.Cursor<byte[]> keys =
+                scope.store.prefix(scope.namespace.prefix()).keys()) {
             long seen = 0;
             while (keys.hasNext()) {
                 if (scope.slots.has(NamespacedKey.ofStored(keys.next())) && ++seen > estimate.keys) {

@@ -1,7 +1,5 @@
 package io.stave.server.replica;
 
-import java.util.Objects;
-import io.stave.server.service.KeyState.Charge;
 import io.stave.Entry;
 import io.stave.Range;
 import io.stave.Snapshot;
@@ -9,6 +7,7 @@ import io.stave.Stave;
 import io.stave.server.replica.codec.ValueCodec;
 import io.stave.server.service.Command;
 import io.stave.server.service.KeyState;
+import io.stave.server.service.KeyState.Charge;
 import io.stave.server.service.KeyState.Write;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
@@ -22,6 +21,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -170,7 +170,8 @@ final class QuotaUsage {
             throw new ServiceException(
                     Reason.QUOTA_EXCEEDED,
                     "the namespace " + counter.namespace + " is limited to " + limit + " bytes"
-                            + (limit < counter.limit ? " in this shard" : "") + ", has " + (doubtful > 0 ? "at least " : "") + certain
+                            + (limit < counter.limit ? " in this shard" : "") + ", has "
+                            + (doubtful > 0 ? "at least " : "") + certain
                             + (arriving == 0 ? "" : " and " + arriving + " that are being uploaded")
                             + ", and this needs "
                             + change + " more; delete something first");
@@ -288,8 +289,8 @@ final class QuotaUsage {
     }
 
     /**
-     * Recounts to account for expired keys: every ten minutes, after a split, and soon after a quota is reached, since a cache
-     * would otherwise stay full of expired entries. Runs at most a tenth of the time. Call once per second.
+     * Recounts to account for expired keys: every ten minutes, after a split, and soon after a quota is reached, since
+     * a cache would otherwise stay full of expired entries. Runs at most a tenth of the time. Call once per second.
      */
     void recount(Stave store, Slots slots) {
         if (!isLimited() || !counting.compareAndSet(false, true)) {
@@ -299,7 +300,8 @@ final class QuotaUsage {
             long began = System.nanoTime();
             expireUploads(began);
             boolean due = !slots.equals(countedSlots)
-                    || (began - next >= 0 && (limitReached.getAndSet(false) || began - counted > MAX_RECOUNT_INTERVAL_NANOS));
+                    || (began - next >= 0
+                            && (limitReached.getAndSet(false) || began - counted > MAX_RECOUNT_INTERVAL_NANOS));
             if (due && slots.count() > 0) { // A parent without slots keeps its usage for the child to inherit.
                 count(store, slots);
                 counted = System.nanoTime();
@@ -316,8 +318,7 @@ final class QuotaUsage {
         if (stored == null
                 || !counters.stream().allMatch(counter -> stored.tallies().containsKey(counter.namespace))
                 || (!stored.slots().equals(slots)
-                        && (stored.slots().count() == 0
-                                || stored.totalBytes() <= QUICK_COUNT_BYTES))) {
+                        && (stored.slots().count() == 0 || stored.totalBytes() <= QUICK_COUNT_BYTES))) {
             count(store, slots);
             return;
         }
@@ -328,7 +329,9 @@ final class QuotaUsage {
                 UsageTally used = stored.tallies().getOrDefault(counter.namespace, UsageTally.EMPTY);
                 counter.used = used;
                 // With hash tags, any part of the parent's keys may be in the other shards.
-                counter.doubtful = slots.equals(countedSlots) ? used.mayHaveExpired(now.time().toEpochMilli()) : used.bytes();
+                counter.doubtful = slots.equals(countedSlots)
+                        ? used.mayHaveExpired(now.time().toEpochMilli())
+                        : used.bytes();
             }
         }
     }
@@ -354,7 +357,9 @@ final class QuotaUsage {
         }
         List<UsageTally> found;
         try (snapshot) {
-            found = counters.stream().map(counter -> scan(snapshot, counter.namespace, slots)).toList();
+            found = counters.stream()
+                    .map(counter -> scan(snapshot, counter.namespace, slots))
+                    .toList();
         }
         synchronized (this) {
             if (generation == started) {

@@ -2,7 +2,6 @@ package io.stave.server.replica;
 
 import io.stave.Durability;
 import io.stave.Options;
-import io.stave.RecoveryReport;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreListener;

@@ -234,7 +234,9 @@ class ChangeFeedTest {
     }
 
     private double latencySeconds() throws IOException, InterruptedException {
-        return CLIENT.send(request("/metrics").build(), BodyHandlers.ofString()).body().lines()
+        return CLIENT.send(request("/metrics").build(), BodyHandlers.ofString())
+                .body()
+                .lines()
                 .filter(line -> line.startsWith("stave_server_requests_seconds_sum{command=\"changes\""))
                 .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
                 .sum();

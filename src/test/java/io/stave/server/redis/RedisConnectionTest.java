@@ -1,8 +1,5 @@
 package io.stave.server.redis;
 
-import io.stave.server.service.Slots;
-import io.stave.server.service.ShardInfo;
-import io.stave.server.service.MemberState;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -18,12 +15,15 @@ import io.stave.server.run.TestServer;
 import io.stave.server.service.Command;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.MemberState;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ServiceTransaction.Outcome;
+import io.stave.server.service.ShardInfo;
+import io.stave.server.service.Slots;
 import io.stave.server.util.AccessControl;
 import io.stave.server.util.Grant;
 import io.stave.server.util.Grant.Right;
@@ -529,7 +529,32 @@ class RedisConnectionTest {
     /** Just after a split, no node has reported a replica of the new shard. */
     @Test
     void slotRangeWithoutAKnownReplicaNamesThisNode(@TempDir Path directory) throws IOException {
-        MemberState self = new MemberState("127.0.0.1:1", true, true, 1, 1, 0, 0, 0, 0, 0, false, MemberState.Data.EQUAL, 0, "", "", "127.0.0.1:2", "", 0, 0, 0, 0, "", true, "", MemberState.Participation.ACTIVE);
+        MemberState self = new MemberState(
+                "127.0.0.1:1",
+                true,
+                true,
+                1,
+                1,
+                0,
+                0,
+                0,
+                0,
+                0,
+                false,
+                MemberState.Data.EQUAL,
+                0,
+                "",
+                "",
+                "127.0.0.1:2",
+                "",
+                0,
+                0,
+                0,
+                0,
+                "",
+                true,
+                "",
+                MemberState.Participation.ACTIVE);
         Vertx vertx = Vertx.vertx();
         try (StandaloneService store = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of())) {
             KeyValueService node = (KeyValueService) Proxy.newProxyInstance(
@@ -542,7 +567,9 @@ class RedisConnectionTest {
                     });
             BareFrontEnd bare = BareFrontEnd.start(vertx, node, new AccessControl(directory), new MemoryBudget());
             try (RawClient client = new RawClient(bare.port)) {
-                assertEquals("[[:0, :16383, [127.0.0.1, :2, " + client.call("CLUSTER", "MYID") + ", []]]]", client.call("CLUSTER", "SLOTS"));
+                assertEquals(
+                        "[[:0, :16383, [127.0.0.1, :2, " + client.call("CLUSTER", "MYID") + ", []]]]",
+                        client.call("CLUSTER", "SLOTS"));
             }
         } finally {
             vertx.close().toCompletionStage().toCompletableFuture().join();

@@ -334,7 +334,8 @@ public final class RaftMember implements AutoCloseable {
                 ? snapshotTicks++ % SECONDS_BETWEEN_SNAPSHOTS == 0
                 : !wait && (bytes - bytesBefore > MAX_LOG_BYTES || index - entriesBefore > MAX_LOG_ENTRIES);
         // The margin also governs JRaft's periodic snapshots.
-        int next = wait ? Integer.MAX_VALUE : now || frees || snapshotPinsGarbage ? 0 : RaftNodeOptions.SNAPSHOT_ENTRIES;
+        int next =
+                wait ? Integer.MAX_VALUE : now || frees || snapshotPinsGarbage ? 0 : RaftNodeOptions.SNAPSHOT_ENTRIES;
         if (next != margin) {
             margin = next;
             node.getOptions().setSnapshotLogIndexMargin(next);

@@ -1,6 +1,5 @@
 package io.stave.server.cluster.group;
 
-import java.util.stream.Stream;
 import io.stave.engine.io.DurableFiles;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.server.cluster.machine.Directories;
@@ -13,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Creates cheap copies of a replica's store, such as Raft snapshots, by hard-linking its immutable files. A copy
@@ -66,7 +66,8 @@ public final class ReplicaFiles {
         long total = 0;
         long pinned = 0;
         try (Stream<Path> files = Files.walk(Path.of(RaftNodeOptions.snapshots(root)))) {
-            for (Path segment : files.filter(file -> file.toString().endsWith(".seg")).toList()) {
+            for (Path segment :
+                    files.filter(file -> file.toString().endsWith(".seg")).toList()) {
                 long bytes = Files.size(segment);
                 total += bytes;
                 pinned += Files.exists(ReplicaStateMachine.data(root).resolve(segment.getFileName())) ? 0 : bytes;

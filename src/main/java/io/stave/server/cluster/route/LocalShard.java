@@ -1,8 +1,8 @@
 package io.stave.server.cluster.route;
 
-import io.stave.Stave;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.Stats;
+import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.server.cluster.group.ExpirySync;
 import io.stave.server.cluster.group.GroupContext;

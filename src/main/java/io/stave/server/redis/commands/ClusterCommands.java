@@ -16,7 +16,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.stream.Collectors;
 
 /**
  * The {@code CLUSTER} command. Tells cluster-aware clients which node leads which slots, which saves them a hop. Any
@@ -106,7 +105,10 @@ final class ClusterCommands {
      * none is known, as just after a split, this node stands in and forwards the requests.
      */
     private static List<Node> of(ShardInfo shard, Map<String, Node> nodes) {
-        List<Node> own = shard.nodes().stream().filter(nodes::containsKey).map(nodes::get).toList();
+        List<Node> own = shard.nodes().stream()
+                .filter(nodes::containsKey)
+                .map(nodes::get)
+                .toList();
         return own.isEmpty() ? nodes.values().stream().limit(1).toList() : own;
     }
 
