@@ -6,7 +6,6 @@ import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.engine.spi.ExpiryCursor;
-import io.stave.server.runtime.DaemonThreads;
 import io.stave.server.service.KeyState.Write;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
@@ -16,36 +15,17 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Counts the keys of a replica's namespaces without a scan per request. A small namespace is counted directly, and the
  * default namespace by subtraction if it holds nearly all keys. For any other, an exact count starts a
- * {@link KeyTally}, which costs the writer a lookup per key while it is in use. Estimates cost the writer nothing: they
- * come from background scans.
+ * {@link KeyTally}, which costs the writer a lookup per key while it is in use.
  */
 final class KeyCounts {
 
-    /** The maximum number of keys in a range that is scanned for every count, and for every estimate. */
+    /** The maximum number of keys in a range that is scanned for every count. */
     static final int COUNT_SCAN_KEYS = 10_000;
-
-    static final int ESTIMATE_SCAN_KEYS = 1_000;
-
-    /** How long the request that starts a namespace's first scan waits for it. */
-    private static final int FIRST_SCAN_TIMEOUT_MILLIS = 250;
-
-    /** An estimate is kept this many times as long as its scan took. */
-    private static final int REFRESH_FACTOR = 50;
-
-    /** One thread for all replicas, which exits when idle. */
-    private static final Executor BACKGROUND = new ThreadPoolExecutor(
-            0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), DaemonThreads.named("stave-count"));
 
     /** The keys to count. */
     record Scope(Stave store, Slots slots, Namespace namespace) {
@@ -54,20 +34,10 @@ final class KeyCounts {
         }
     }
 
-    private static final class Estimate {
-        private final AtomicBoolean refreshing = new AtomicBoolean();
-        private volatile long keys;
-        private volatile long dueNanos = System.nanoTime();
-
-        Estimate(long keys) {
-            this.keys = keys;
-        }
-    }
-
     private final Object commitLock;
     private final Object scanLock = new Object();
     private final Map<Scope, KeyTally> tallies = new ConcurrentHashMap<>();
-    private final Map<Scope, Estimate> estimates = new ConcurrentHashMap<>();
+    private final KeyEstimates estimates = new KeyEstimates();
 
     KeyCounts(Object commitLock) {
         this.commitLock = commitLock;
@@ -86,9 +56,7 @@ final class KeyCounts {
      */
     long count(Scope scope, boolean clean) {
         long keys = exactCount(scope, clean);
-        if (keys > ESTIMATE_SCAN_KEYS) {
-            estimates.computeIfAbsent(scope, unused -> new Estimate(keys)).keys = keys;
-        }
+        estimates.counted(scope, keys);
         return keys;
     }
 
@@ -192,48 +160,8 @@ final class KeyCounts {
         }
     }
 
-    /**
-     * Returns a possibly outdated count, in bounded time. Until the first scan ends, it is the number of keys seen so
-     * far: a guess from the store's total would tell a tenant about other namespaces.
-     */
+    /** Returns a possibly outdated count, in bounded time. */
     long estimate(Scope scope, boolean clean) {
-        long keys = scope.scan(ESTIMATE_SCAN_KEYS);
-        if (keys < 0 && clean && scope.namespace.equals(Namespace.DEFAULT)) {
-            keys = KeyScans.countBySubtraction(scope.store, scope.namespace, ESTIMATE_SCAN_KEYS);
-        }
-        if (keys >= 0) {
-            estimates.remove(scope);
-            return keys;
-        }
-        boolean first = !estimates.containsKey(scope);
-        Estimate estimate = estimates.computeIfAbsent(scope, unused -> new Estimate(clean ? ESTIMATE_SCAN_KEYS : 0));
-        if (System.nanoTime() - estimate.dueNanos >= 0 && estimate.refreshing.compareAndSet(false, true)) {
-            CompletableFuture<?> scan = CompletableFuture.runAsync(() -> refresh(scope, estimate), BACKGROUND);
-            if (first) { // on a copy, because a queued task is skipped if its future is complete
-                scan.copy()
-                        .completeOnTimeout(null, FIRST_SCAN_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
-                        .join();
-            }
-        }
-        return estimate.keys;
-    }
-
-    private static void refresh(Scope scope, Estimate estimate) {
-        long began = System.nanoTime();
-        try (Range.Cursor<byte[]> keys =
-                scope.store.prefix(scope.namespace.prefix()).keys()) {
-            long seen = 0;
-            while (keys.hasNext()) {
-                if (scope.slots.has(NamespacedKey.ofStored(keys.next())) && ++seen > estimate.keys) {
-                    estimate.keys = seen;
-                }
-            }
-            estimate.keys = seen;
-        } catch (StaveException | IllegalStateException e) {
-            // The store was closed, or has reported the damage itself.
-        } finally {
-            estimate.dueNanos = began + REFRESH_FACTOR * (System.nanoTime() - began);
-            estimate.refreshing.set(false);
-        }
+        return estimates.get(scope, clean);
     }
 }

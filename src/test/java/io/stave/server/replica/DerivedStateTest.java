@@ -42,6 +42,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -68,6 +69,7 @@ class DerivedStateTest {
     private long valuesRead;
     private volatile long now = 1_000;
     private boolean rejectNextBatch;
+    private volatile CompletableFuture<?> cursorGate = CompletableFuture.completedFuture(null);
 
     private Object observed(Object target, Class<?>... types) {
         return Proxy.newProxyInstance(getClass().getClassLoader(), types, (proxy, method, arguments) -> {
@@ -75,6 +77,9 @@ class DerivedStateTest {
                 rejectNextBatch = false;
                 ((Stave) target).put(NamespacedKey.ofUpload(1).stored(), new byte[1]); // uses up a version
                 throw new StoreFullException("log", 1, 0);
+            }
+            if (method.getName().equals("hasNext")) {
+                cursorGate.join();
             }
             Object result;
             try {
@@ -300,7 +305,7 @@ class DerivedStateTest {
     @Test
     @Timeout(120)
     void estimateOfALargeNamespaceIsCountedInTheBackground() {
-        int keys = 3 * KeyCounts.ESTIMATE_SCAN_KEYS;
+        int keys = 3 * KeyEstimates.PROBE_KEYS;
         try (LocalReplica server = standalone("a", Map.of())) {
             run(server, IntStream.range(0, keys).mapToObj(i -> put(i, 10)).toArray(Command[]::new));
             run(
@@ -315,6 +320,19 @@ class DerivedStateTest {
                 assertTrue(keysRead < keys);
                 assertTrue(estimate <= keys, "the estimate includes another namespace");
             } while (estimate != keys);
+        }
+    }
+
+    /** After a mass expiry, a cursor skips millions of dead keys in one step. */
+    @Test
+    void estimateDoesNotWaitForAStalledCursor() {
+        try (LocalReplica server = standalone("a", Map.of())) {
+            run(server, put(1, 10));
+            assertEquals(1, server.count(Slots.ALL, SHOP));
+            cursorGate = new CompletableFuture<>().orTimeout(30, TimeUnit.SECONDS);
+            assertEquals(1, server.estimateCount(Slots.ALL, SHOP));
+            assertEquals(1, server.estimateCount(Slots.ALL, SHOP));
+            assertTrue(cursorGate.complete(null));
         }
     }
 
