@@ -41,6 +41,11 @@ public final class SavedTable {
     public interface Blocks {
         /** Copies and verifies a block. Slots past the end of the table are empty. */
         void read(int index, byte[] into) throws IOException;
+
+        /** Like {@link #read}, for a block whose neighbors are not needed. */
+        default void readRandom(int index, byte[] into) throws IOException {
+            read(index, into);
+        }
     }
 
     private final Blocks blocks;
@@ -124,7 +129,7 @@ public final class SavedTable {
         int home = SlotTable.homeSlot(high, shape.homes());
         int at = home % BLOCK_SLOTS * SLOT;
         for (int index = home / BLOCK_SLOTS; index < blockCount; index++) {
-            blocks.read(index, block);
+            blocks.readRandom(index, block);
             for (; at < BLOCK_SLOTS * SLOT; at += SLOT) {
                 long there = high(block, at);
                 if (there == high && low(block, at) == low) {

@@ -5,6 +5,7 @@ import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintCursor;
 import io.stave.engine.format.hint.HintIterator;
 import io.stave.engine.format.hint.SortedHint;
+import io.stave.engine.io.ColdReader;
 import io.stave.engine.segments.Segment;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +19,7 @@ final class HintRun extends KeyRun {
     /** The array that holds the key, or null for a long key that may have to be read again. */
     private byte @Nullable [] held;
 
-    HintRun(SortedKeys owner, Segment source, SortedHint hint, int run, HintIterator.ColdReader cold) {
+    HintRun(SortedKeys owner, Segment source, SortedHint hint, int run, ColdReader cold) {
         this.entries = new HintIterator(hint, run, cold);
         reset(owner, source, hint, run);
     }

@@ -17,6 +17,7 @@ import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.KeydirFactory;
 import io.stave.engine.keydir.KeydirFiller;
+import io.stave.engine.read.ColdFileReader;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
@@ -58,7 +59,7 @@ public final class KeydirLoad {
 
     /**
      * On a few processors, a long copy would starve the JIT compiler, which gains more in the first seconds: lookups in
-     * the image are almost as fast as in memory, but interpreted ones are not.
+     * a cached image are almost as fast as in memory, but interpreted ones are not.
      */
     private static final long WARM_UP_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -76,6 +77,7 @@ public final class KeydirLoad {
     // Set by the opening thread.
     private @Nullable StripeLoader stripes;
     private boolean deferred;
+    private boolean imageIsCold;
     private List<ListedSegment> sealed = List.of();
     private @Nullable RecoveryReport reportOfOpen;
 
@@ -118,8 +120,10 @@ public final class KeydirLoad {
         loader.check(sealed);
         loader.reportTo(progress);
         if (filler instanceof CompactFiller compact) {
+            ColdFileReader cold = new ColdFileReader();
             image.validate(
-                    manifest, hash, Stream.concat(sealed.stream(), log.stream()).toList());
+                    manifest, hash, Stream.concat(sealed.stream(), log.stream()).toList(), cold);
+            imageIsCold = cold.isOftenCold();
             stripes = new StripeLoader(compact, image, sealed, loader, records, background, settings);
             stripes.replay(log);
             deferred = !stripes.unfinished().isEmpty();
@@ -265,7 +269,7 @@ public final class KeydirLoad {
         }
         background.start(
                 () -> {
-                    if (settings.threads() <= FEW_PROCESSORS && keydir().count() >= LONG_COPY_KEYS) {
+                    if (!imageIsCold && settings.threads() <= FEW_PROCESSORS && keydir().count() >= LONG_COPY_KEYS) {
                         background.pause(WARM_UP_NANOS);
                     }
                     boolean unused = finishStripes(CompactKeydir.stripes());

@@ -12,6 +12,7 @@ import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.format.segment.SegmentScanner;
+import io.stave.engine.io.ColdReader;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.CompactKeydir;
@@ -66,7 +67,8 @@ public record ImageInspection(int usable, long bytes, long recordsBehind, Map<St
                 image.validate(
                         manifest,
                         new KeyHash(manifest.secret().first(), manifest.secret().second()),
-                        segments);
+                        segments,
+                        ColdReader.NEVER);
                 return segments;
             }
         }

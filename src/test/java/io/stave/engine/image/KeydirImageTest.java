@@ -74,6 +74,19 @@ class KeydirImageTest {
     }
 
     @Test
+    void lookupInAColdImageReadsTheFile(@TempDir Path path) {
+        try (Stave store = Engine.open(openDirectory(path), OPTIONS, true)) {
+            fillAndSave(store);
+        }
+        GateDirectory gate = new GateDirectory(openDirectory(path));
+        gate.resident(false);
+        try (Stave store = Engine.open(gate, OPTIONS, true)) {
+            assertFalse(contents(store).contains("absent"));
+            assertEquals(0, gate.count(FileOp.TOUCH, TableFile::isName), "a page fault would read ahead");
+        }
+    }
+
+    @Test
     void keyStaysDeletedAfterAMergeDropsItsTombstone() {
         run(store -> {
             fill(store, 1);

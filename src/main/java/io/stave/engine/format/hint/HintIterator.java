@@ -1,6 +1,6 @@
 package io.stave.engine.format.hint;
 
-import io.stave.engine.io.Mapping;
+import io.stave.engine.io.ColdReader;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -16,13 +16,6 @@ public final class HintIterator {
 
     private static final ByteBuffer EMPTY = HintFormat.allocate(0);
     private static final WeakReference<@Nullable ByteBuffer> NO_SLICE = new WeakReference<>(null);
-
-    /** Reads from the file where a page fault would be costly. */
-    @FunctionalInterface
-    public interface ColdReader {
-        /** Fills {@code target}, or returns false if the caller should copy from the mapping. */
-        boolean read(Mapping mapping, ByteBuffer target, int offset);
-    }
 
     private final ColdReader cold;
     private final BlockOutline outline = new BlockOutline();

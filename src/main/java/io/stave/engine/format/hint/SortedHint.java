@@ -1,6 +1,7 @@
 package io.stave.engine.format.hint;
 
 import io.stave.engine.common.Pause;
+import io.stave.engine.io.ColdReader;
 import io.stave.engine.io.MappedCopy;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.PerThread;
@@ -148,7 +149,7 @@ public final class SortedHint implements AutoCloseable {
     }
 
     /** Fetches the outline of a block, which is read and verified the first time. */
-    void outline(int run, int fence, BlockOutline into, HintIterator.ColdReader cold) throws BadHintException {
+    void outline(int run, int fence, BlockOutline into, ColdReader cold) throws BadHintException {
         retain();
         try {
             if (table == null || !into.load(table, fence)) {
@@ -163,7 +164,7 @@ public final class SortedHint implements AutoCloseable {
     }
 
     /** Returns a verified block, valid until the calling thread reads another. */
-    private ByteBuffer readBlock(int fence, HintIterator.ColdReader cold) throws BadHintException {
+    private ByteBuffer readBlock(int fence, ColdReader cold) throws BadHintException {
         long offset = index.offset(fence);
         int length = (int) (index.offset(fence + 1) - offset);
         blocks.checkBounds(offset, length);
@@ -174,8 +175,7 @@ public final class SortedHint implements AutoCloseable {
     }
 
     /** Copies a slice to the start of {@code into} and verifies it. */
-    void readSlice(int offset, int length, int checksum, ByteBuffer into, HintIterator.ColdReader cold)
-            throws BadHintException {
+    void readSlice(int offset, int length, int checksum, ByteBuffer into, ColdReader cold) throws BadHintException {
         copy(offset, length, into, cold);
         CRC32C crc = new CRC32C();
         crc.update(into.array(), 0, length);
@@ -184,7 +184,7 @@ public final class SortedHint implements AutoCloseable {
         }
     }
 
-    private void copy(int offset, int length, ByteBuffer into, HintIterator.ColdReader cold) throws BadHintException {
+    private void copy(int offset, int length, ByteBuffer into, ColdReader cold) throws BadHintException {
         retain();
         try {
             if (!cold.read(file, into.clear().limit(length), offset)) {

@@ -4,6 +4,7 @@ import io.stave.engine.format.image.TableHeader.SegmentEntry;
 import io.stave.engine.format.manifest.History;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.io.ColdReader;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
@@ -101,7 +102,7 @@ public final class KeydirImage {
     }
 
     /** Decides which tables are usable. {@code segments} must include the surviving parts of the unsealed ones. */
-    public void validate(Manifest manifest, KeyHash hash, List<ListedSegment> segments) {
+    public void validate(Manifest manifest, KeyHash hash, List<ListedSegment> segments, ColdReader cold) {
         // Sparse, because it is consulted for every slot.
         Int2IntHashMap indexes = new Int2IntHashMap(8 * segments.size(), 0.5f, -1);
         long lastSequence = manifest.history().last();
@@ -115,7 +116,7 @@ public final class KeydirImage {
                 continue;
             }
             try {
-                TableFile.Content content = TableFile.read(TableFile.name(i), mapping);
+                TableFile.Content content = TableFile.read(TableFile.name(i), mapping, cold);
                 TableHeader header = content.header();
                 require(header.index() == i, "it was renamed");
                 require(header.hashCheck() == TableHeader.hashCheck(hash), "it was built with another secret");

@@ -4,11 +4,11 @@ import io.stave.CorruptionException;
 import io.stave.FormatVersionException;
 import io.stave.engine.format.image.TableHeader.SegmentEntry;
 import io.stave.engine.io.ChecksumMask;
+import io.stave.engine.io.ColdReader;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.MappedCopy;
 import io.stave.engine.io.MappedFile;
 import io.stave.engine.io.Mapping;
-import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.keydir.SavedTable;
 import io.stave.engine.keydir.TableShape;
@@ -118,12 +118,12 @@ public final class TableFile {
     }
 
     /** Reads the header of a file. Throws {@link IOException} if it is damaged, or from a newer release. */
-    static Content read(String name, Mapping mapping) throws IOException {
-        ReadableFile file = new MappedFile(name, mapping);
+    static Content read(String name, Mapping mapping, ColdReader cold) throws IOException {
+
         ByteBuffer start = ByteBuffer.allocate(SEGMENTS_OFFSET).order(ByteOrder.LITTLE_ENDIAN);
-        file.read(start, 0);
+        readStart(name, mapping, cold, start);
         try {
-            FileHeader.verify(start.clear(), file.name(), MAGIC, VERSION);
+            FileHeader.verify(start.clear(), name, MAGIC, VERSION);
         } catch (CorruptionException e) {
             throw new IOException("its header is damaged", e);
         } catch (FormatVersionException e) {
@@ -133,13 +133,13 @@ public final class TableFile {
         TableShape shape = new TableShape(start.getInt(), start.getInt(), start.getInt());
         long segments = Integer.toUnsignedLong(start.getInt());
         long blocksOffset = headerLength(segments);
-        if (!shape.isValid() || file.length() != blocksOffset + (long) SavedTable.blockCount(shape) * BLOCK) {
+        if (!shape.isValid() || mapping.length() != blocksOffset + (long) SavedTable.blockCount(shape) * BLOCK) {
             throw new IOException("its length does not match its header");
         }
 
         byte[] bytes = new byte[Math.toIntExact(blocksOffset)];
         ByteBuffer in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
-        file.read(in, 0);
+        readStart(name, mapping, cold, in);
         if (in.getInt(bytes.length - CHECKSUM) != headerChecksum(bytes)) {
             throw new IOException("its header is damaged");
         }
@@ -153,9 +153,13 @@ public final class TableFile {
                 hashCheck,
                 shape,
                 decodeSegments(in.position(SEGMENTS_OFFSET), (int) segments));
-        long seed = seed(header, bytes);
-        return new Content(
-                header, (index, into) -> readBlock(mapping, seed, blocksOffset + (long) index * BLOCK, into));
+        return new Content(header, new MappedBlocks(mapping, (int) blocksOffset, seed(header, bytes), cold));
+    }
+
+    private static void readStart(String name, Mapping mapping, ColdReader cold, ByteBuffer into) throws IOException {
+        if (!cold.read(mapping, into, 0)) {
+            new MappedFile(name, mapping).read(into.clear(), 0);
+        }
     }
 
     private static List<SegmentEntry> decodeSegments(ByteBuffer in, int count) {
@@ -171,14 +175,30 @@ public final class TableFile {
         return segments;
     }
 
-    private static void readBlock(Mapping file, long seed, long position, byte[] into) throws IOException {
-        try {
-            MappedCopy.copy(file.buffer(), (int) position, into, BLOCK);
-        } catch (InternalError e) {
-            throw new IOException("the disk failed or the file was truncated", e);
+    private record MappedBlocks(Mapping file, int offset, long seed, ColdReader cold) implements SavedTable.Blocks {
+
+        @Override
+        public void read(int index, byte[] into) throws IOException {
+            copy(index, into, ColdReader.NEVER);
         }
-        if ((int) INT.get(into, BLOCK - CHECKSUM) != blockChecksum(into, 0, seed, position)) {
-            throw new IOException("the block at offset " + position + " is damaged");
+
+        @Override
+        public void readRandom(int index, byte[] into) throws IOException {
+            copy(index, into, cold);
+        }
+
+        private void copy(int index, byte[] into, ColdReader reader) throws IOException {
+            int position = offset + index * BLOCK;
+            try {
+                if (!reader.read(file, ByteBuffer.wrap(into), position)) {
+                    MappedCopy.copy(file.buffer(), position, into, BLOCK);
+                }
+            } catch (InternalError e) {
+                throw new IOException("the disk failed or the file was truncated", e);
+            }
+            if ((int) INT.get(into, BLOCK - CHECKSUM) != blockChecksum(into, 0, seed, position)) {
+                throw new IOException("the block at offset " + position + " is damaged");
+            }
         }
     }
 
