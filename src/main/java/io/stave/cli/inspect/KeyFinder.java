@@ -25,7 +25,6 @@ import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
-import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.readonly.LogTailer;
 import io.stave.engine.readonly.UnsealedSegment;
 import java.io.IOException;
@@ -88,7 +87,7 @@ final class KeyFinder {
 
     private List<Probe> probeAll(Manifest manifest) throws IOException {
         Fingerprint fingerprint = new Fingerprint();
-        new KeyHash(manifest.secret().first(), manifest.secret().second()).hash(key, 0, key.length, fingerprint);
+        manifest.secret().hash().hash(key, 0, key.length, fingerprint);
         List<Probe> probes = new ArrayList<>();
         List<Probe> unsealed = new ArrayList<>();
         for (ListedSegment segment : manifest.segments()) {

@@ -31,7 +31,7 @@ final class NewestRecords implements AutoCloseable {
 
     NewestRecords(StoreDirectory directory, Manifest manifest) {
         this.tables = new Tables(directory);
-        this.hash = new KeyHash(manifest.secret().first(), manifest.secret().second());
+        this.hash = manifest.secret().hash();
         this.filler = new CompactFiller(tables);
         this.feed = filler.feed(lost -> {});
     }

@@ -283,8 +283,7 @@ public final class StoreInspector {
 
     /** An open from the keydir image skips most hints, so it cannot report their damage. */
     private void verifyHints(StoreView view) throws IOException {
-        KeyHash hash = new KeyHash(
-                view.manifest().secret().first(), view.manifest().secret().second());
+        KeyHash hash = view.manifest().secret().hash();
         for (ListedSegment segment : view.manifest().segments()) {
             String name = HintFile.name(segment.id());
             try {

@@ -173,8 +173,7 @@ public final class SecondaryStore {
                 new Reclaimer(epoch, new BackgroundErrorHandler(failure -> notFreed(directory, failure)), settings);
         try {
             Manifest manifest = find(directory);
-            KeyHash hash =
-                    new KeyHash(manifest.secret().first(), manifest.secret().second());
+            KeyHash hash = manifest.secret().hash();
             LogTailer log = new LogTailer(directory);
             ProgressMeter progress = new ProgressMeter(options.recoveryProgress());
             progress.begin(Phase.INSPECT, 0);

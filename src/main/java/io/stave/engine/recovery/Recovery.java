@@ -128,7 +128,7 @@ public final class Recovery {
         if (manifest.hasCompressedSegments()) {
             Dictionary.requireLibrary(directory.path() + " has compressed segments");
         }
-        KeyHash hash = new KeyHash(manifest.secret().first(), manifest.secret().second());
+        KeyHash hash = manifest.secret().hash();
         KeydirLoad load = new KeydirLoad(
                 directory,
                 segment -> directory.open(SegmentNames.segment(segment.id())),

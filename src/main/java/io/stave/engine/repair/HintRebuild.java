@@ -91,7 +91,7 @@ public final class HintRebuild implements Closeable {
     }
 
     private static void build(StoreDirectory directory, Manifest manifest, ListedSegment segment) throws IOException {
-        KeyHash hash = new KeyHash(manifest.secret().first(), manifest.secret().second());
+        KeyHash hash = manifest.secret().hash();
         new HintBuilder(directory, hash).build(segment);
         directory.forceNames();
     }

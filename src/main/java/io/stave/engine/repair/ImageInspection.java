@@ -16,7 +16,6 @@ import io.stave.engine.io.ColdReader;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.CompactKeydir;
-import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.SavedTable;
 import io.stave.engine.segments.SegmentHint;
 import java.io.IOException;
@@ -64,11 +63,7 @@ public record ImageInspection(int usable, long bytes, long recordsBehind, Map<St
                 }
             }
             if (!replaced) {
-                image.validate(
-                        manifest,
-                        new KeyHash(manifest.secret().first(), manifest.secret().second()),
-                        segments,
-                        ColdReader.NEVER);
+                image.validate(manifest, manifest.secret().hash(), segments, ColdReader.NEVER);
                 return segments;
             }
         }

@@ -11,7 +11,6 @@ import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.segments.SegmentHint;
 import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
@@ -118,10 +117,7 @@ final class RepairInspection {
 
     private boolean hasDamagedHint(ListedSegment segment) throws IOException {
         try {
-            SegmentHint.verify(
-                    directory,
-                    segment,
-                    new KeyHash(manifest.secret().first(), manifest.secret().second()));
+            SegmentHint.verify(directory, segment, manifest.secret().hash());
             return false;
         } catch (BadHintException e) {
             return directory.exists(HintFile.name(segment.id()));

@@ -1,5 +1,6 @@
 package io.stave.engine.format.manifest;
 
+import io.stave.engine.keydir.KeyHash;
 import java.security.SecureRandom;
 
 /**
@@ -14,6 +15,11 @@ public record StoreSecret(long first, long second) {
     public static StoreSecret random() {
         SecureRandom random = new SecureRandom();
         return new StoreSecret(random.nextLong(), random.nextLong());
+    }
+
+    /** Returns the fingerprint hash with this key. */
+    public KeyHash hash() {
+        return new KeyHash(first, second);
     }
 
     @Override
