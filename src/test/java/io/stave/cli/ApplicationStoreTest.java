@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
@@ -118,6 +119,8 @@ class ApplicationStoreTest {
         assertEquals(
                 List.of("[orders] o0"), find("\\[.*", run(0, "hint", "dump", "--prefix=o", "--limit=1", store, 1)));
         assertEquals("", run(2, "hint", "dump", "--prefix=a", "--to=b", store, 1));
+        assertEquals("", run(2, "hint", "dump", "--from=b", "--to=a", store, 1));
+        assertEquals("", run(2, "hint", "dump", "--limit=-1", store, 1));
     }
 
     @Test
@@ -150,6 +153,38 @@ class ApplicationStoreTest {
     }
 
     @Test
+    void hintVerifyNamesTheKeysOfAMissingSegment() throws IOException {
+        Files.delete(store.resolve("0000000000000001.seg"));
+        assertHas("1,005 keys .*\\s+\\[users] ada", run(3, "hint", "verify", store));
+        assertHas("1,005 keys .*\\s+\\[users] ada", run(3, "hint", "verify", store, 1));
+    }
+
+    @Test
+    void randomKeysAreNotListedAsKeySpaces() {
+        try (Stave open = Stave.open(store, Options.defaults().durability(Durability.OS))) {
+            Random random = new Random(1);
+            byte[] key = new byte[16];
+            for (int i = 0; i < 2000; i++) {
+                random.nextBytes(key);
+                open.put(key, new byte[1]);
+            }
+        }
+        assertHas("key space .*\\s+orders .*\\s+users .*\\s+largest entries", run(0, "info", store));
+    }
+
+    @Test
+    void keyCopiedFromATablePointsToTheSpaceOption() {
+        for (String command : List.of("get", "delete")) {
+            assertHas(
+                    "--space='users'",
+                    CommandResult.of(command, store, "[users] ada").err());
+            assertHas(
+                    "not found: \\[user] ada\n",
+                    CommandResult.of(command, "--space=user", store, "ada").err());
+        }
+    }
+
+    @Test
     void manifestIsPrintedWithoutReadingSegments() throws IOException {
         Files.delete(store.resolve("0000000000000001.seg"));
         assertHas("1.seg +sealed .* 1 to 1,006", run(0, "manifest", store));
@@ -163,6 +198,7 @@ class ApplicationStoreTest {
         run(0, "merge", "--compression=zstd", store);
         String page = report(0);
 
+        assertHas("Largest entries after compression", page);
         assertHas("zstd, ratio 0\\.", page);
         assertHas("(?s)orders 1,000 .*key key size value size segment \\[orders] o", page);
         List<Double> tiles = find("[\\d.]+(?= KiB on disk| KiB live,|×)", page).stream()

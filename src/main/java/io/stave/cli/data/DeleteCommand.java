@@ -75,7 +75,8 @@ public final class DeleteCommand extends StoreCommand {
             progress.close();
             if (done == 0) {
                 throw new CommandException(
-                        ExitCode.FAILED, (one == null ? "no key starts with " : "key not found: ") + form.show(given));
+                        ExitCode.FAILED,
+                        (one == null ? "no key starts with " : "key not found: ") + space.describeMissing(given, form));
             }
             terminal.out().println("deleted" + (one == null ? " " + Units.counted(done, "key") : ", version " + done));
         }

@@ -54,7 +54,8 @@ public final class GetCommand extends KeyCommand {
             progress.close();
             if (value == null) {
                 rejectServerStore(store);
-                throw new CommandException(ExitCode.FAILED, "key not found: " + form().show(space.relative(key)));
+                throw new CommandException(
+                        ExitCode.FAILED, "key not found: " + space.describeMissing(space.relative(key), form()));
             }
             if (json) {
                 printJson(space.relative(key), value);

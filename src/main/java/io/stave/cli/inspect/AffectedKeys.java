@@ -100,6 +100,20 @@ public record AffectedKeys(boolean recordsDamaged, long count, List<String> keys
         }
     }
 
+    /** All keys of the hint; null if there are none, or the hint is missing or damaged too. */
+    static @Nullable AffectedKeys ofMissingSegment(SegmentFiles files) {
+        KeyCollector affected = new KeyCollector();
+        try (HintReader hint = files.openHint()) {
+            HintWalk entries = hint.walk(0);
+            for (HintCursor entry = entries.next(); entry != null; entry = entries.next()) {
+                affected.add(entry.key());
+            }
+            return affected.result(true);
+        } catch (BadHintException e) {
+            return null;
+        }
+    }
+
     private static void seek(SegmentWalk walk, SegmentFiles files, ReadableFile segment, long offset) {
         ListedSegment listed = Objects.requireNonNull(files.listed());
         walk.open(segment, listed.storeId(), listed.id(), offset, listed.length());

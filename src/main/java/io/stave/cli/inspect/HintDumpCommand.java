@@ -11,6 +11,7 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.io.FileWindow;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,12 @@ public final class HintDumpCommand extends DumpCommand {
     @Override
     void parseOptions() {
         bounds = range.bounds(this, space, bytes.form());
+        if (range.limit() < 0) {
+            throw usage("--limit must not be negative, got " + range.limit());
+        }
+        if (bounds != null && bounds.to() != null && Arrays.compareUnsigned(bounds.from(), bounds.to()) > 0) {
+            throw usage("--from sorts after --to; keys are compared as unsigned bytes");
+        }
     }
 
     @Override

@@ -21,11 +21,19 @@ final class KeySpaceTotals {
     private static final int MAX_NAME_LENGTH = 255;
     private static final int MAX_REPORTED = 10;
 
+    /**
+     * One random key in 400, such as a UUID, seems to have a space. So a space is omitted if the entries outside all
+     * spaces are this many times larger.
+     */
+    private static final int NOISE_RATIO = 1000;
+
     private final Map<String, Span> totals = new HashMap<>();
+    private long bytesOutside;
 
     void add(byte[] key, long bytes) {
         String name = KeySpaces.nameOf(key);
         if (name == null || name.length() > MAX_NAME_LENGTH) {
+            bytesOutside += bytes;
             return;
         }
         totals.merge(
@@ -38,7 +46,10 @@ final class KeySpaceTotals {
     /** Returns null if there is no key space. */
     @Nullable
     List<Span> largest() {
-        return totals.isEmpty() ? null : bySize().limit(MAX_REPORTED).toList();
+        List<Span> largest = bySize().limit(MAX_REPORTED)
+                .filter(space -> space.bytes() > bytesOutside / NOISE_RATIO)
+                .toList();
+        return largest.isEmpty() ? null : largest;
     }
 
     private Stream<Span> bySize() {

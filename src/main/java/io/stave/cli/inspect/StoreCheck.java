@@ -6,6 +6,7 @@ import io.stave.cli.terminal.ProgressReporter;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.ReadableFile;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -40,6 +41,8 @@ final class StoreCheck {
             view.find(segment, files -> {
                 try (ReadableFile file = files.directory().open(files.segment())) {
                     check(segment, file);
+                } catch (NoSuchFileException e) {
+                    check(segment, null);
                 }
                 return () -> anomalies;
             });
@@ -60,8 +63,9 @@ final class StoreCheck {
         String state = segment.isSealed() ? "sealed" : "active";
         if (file == null) {
             anomalies.add(Anomaly.missing(segment));
+            AffectedKeys lost = segments || !segment.isSealed() ? null : AffectedKeys.ofMissingSegment(files);
             checked.add(
-                    new VerifyResult.SegmentResult(segment.id(), files.segment(), state, 0, null, false, null, null));
+                    new VerifyResult.SegmentResult(segment.id(), files.segment(), state, 0, null, false, null, lost));
             return;
         }
         int before = anomalies.size();

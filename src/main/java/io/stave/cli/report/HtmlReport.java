@@ -253,15 +253,16 @@ final class HtmlReport {
         if (entries.biggest().isEmpty()) {
             return;
         }
-        page.raw(
-                        "<section class=\"card\"><h2>Largest entries</h2><table><thead><tr><th>key</th><th class=\"n\">key size</th>")
+        page.raw("<section class=\"card\">")
+                .element("h2", found.compression() == null ? "Largest entries" : "Largest entries after compression")
+                .raw("<table><thead><tr><th>key</th><th class=\"n\">key size</th>")
                 .raw("<th class=\"n\">value size</th><th class=\"wideonly\">segment</th></tr></thead><tbody>");
         for (StoreFindings.LargeEntry big : entries.biggest()) {
             page.raw("<tr>")
                     .cell("mono", KeySpaces.readable(big.key(), form))
                     .cell("n", Units.bytes(big.keyLength()))
                     .cell("n", Units.bytes(big.valueLength()))
-                    .cell("mono wideonly", big.segment())
+                    .cell("mono label wideonly", big.segment())
                     .raw("</tr>");
         }
         page.raw("</tbody></table></section>\n");
