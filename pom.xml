@@ -419,12 +419,12 @@
         </executions>
       </plugin>
 
-      <!-- The sources of the library, for IDEs. -->
+      <!-- The sources of the library and the crash test kit, for IDEs. -->
       <plugin>
         <artifactId>maven-source-plugin</artifactId>
         <version>3.3.1</version>
         <configuration>
-          <excludes>io/stave/cli/**,io/stave/crashtest/**,io/stave/server/**</excludes>
+          <excludes>io/stave/cli/**,io/stave/server/**</excludes>
         </configuration>
         <executions>
           <execution>
