@@ -56,12 +56,12 @@ record Application(
                 configuration.apply(Options.defaults().segmentLength(SEGMENT_LENGTH)));
     }
 
-    Jvm start(Path directory, String agent, WorkloadMain.Mode mode, Rule.Phase armed) throws IOException {
+    Jvm start(Path directory, List<String> agent, WorkloadMain.Mode mode, Rule.Phase armed) throws IOException {
         Files.write(directory.resolve(FILE), serialize());
         // A killed JVM does not delete its temporary files.
         Path temporary = Files.createDirectories(directory.resolve("tmp"));
-        List<String> options = new ArrayList<>(
-                List.of(agent, "-ea", "-Xmx" + Runtime.getRuntime().maxMemory(), "-Djava.io.tmpdir=" + temporary));
+        List<String> options = new ArrayList<>(agent);
+        options.addAll(List.of("-ea", "-Xmx" + Runtime.getRuntime().maxMemory(), "-Djava.io.tmpdir=" + temporary));
         // Startup dominates a child's life, and most of what it would compile never runs again.
         options.add("-XX:CompileThresholdScaling=5");
         options.addAll(jvmOptions);

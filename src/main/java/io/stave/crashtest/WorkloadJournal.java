@@ -28,6 +28,8 @@ final class WorkloadJournal {
         THREW,
         /** The timeout has expired, with the threads at these places. */
         HUNG,
+        /** The workload has called {@code System.exit} from this place. */
+        EXITED,
         /** The child has run to its end. */
         FINISHED
     }

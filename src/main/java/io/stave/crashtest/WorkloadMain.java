@@ -1,16 +1,20 @@
 package io.stave.crashtest;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.crashtest.WorkloadJournal.Event;
 import io.stave.crashtest.runner.Rule;
 import io.stave.crashtest.runner.Runner;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The child JVM of a {@link CrashTest}. It halts when the workload ends, the timeout expires or the parent dies. */
@@ -39,6 +43,10 @@ final class WorkloadMain {
     public static void main(String[] arguments) throws IOException, ClassNotFoundException {
         Path directory = Path.of(arguments[0]);
         WorkloadMain child = new WorkloadMain(Application.read(directory), WorkloadJournal.append(directory));
+        PrintStream output = new PrintStream(new CappedOutput(System.out), true, UTF_8);
+        System.setOut(output);
+        System.setErr(output);
+        Runtime.getRuntime().addShutdownHook(new Thread(child::exiting));
         Thread.setDefaultUncaughtExceptionHandler((thread, e) -> child.threw(e));
         new Thread(() -> child.watch(Long.parseLong(arguments[3])), "crash-test-watchdog").start();
         try {
@@ -76,6 +84,17 @@ final class WorkloadMain {
         boolean fromStore =
                 Stream.iterate(e, Objects::nonNull, Throwable::getCause).anyMatch(StaveException.class::isInstance);
         journal.add(fromStore ? Event.STORE_THREW : Event.THREW, Runner.stackTrace(e));
+    }
+
+    private void exiting() {
+        journal.add(
+                Event.EXITED,
+                Thread.getAllStackTraces().values().stream()
+                        .flatMap(frames -> Arrays.stream(frames)
+                                .map(frame -> "\n\tat " + frame)
+                                .dropWhile(frame -> !frame.contains("java.lang.System.exit("))
+                                .limit(2))
+                        .collect(Collectors.joining()));
     }
 
     /** Polls, because a thread that blocks on standard input would delay every halt by 300 ms. */

@@ -19,6 +19,8 @@ final class WorkloadRunner extends Runner {
     /** The child enforces the timeout itself. This is for one that hangs before it can. */
     private static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(1);
 
+    private static final int MAX_OUTPUT_LINES = 40;
+
     private final Campaign campaign;
     private final String instrumentation;
     private final int hits;
@@ -49,7 +51,7 @@ final class WorkloadRunner extends Runner {
     }
 
     @Override
-    protected Jvm start(String agent) throws IOException, InterruptedException {
+    protected Jvm start(List<String> agent) throws IOException, InterruptedException {
         Application application = campaign.application();
         if (fault.phase() != Rule.Phase.RECOVERY) {
             return application.start(scratch.path(), agent, Mode.RUN, fault.phase());
@@ -81,8 +83,18 @@ final class WorkloadRunner extends Runner {
         }
         boolean killed = injected && fault.is(Rule.Kind.KILL);
         if (!killed && (exit != 0 || events(Event.FINISHED).isEmpty())) {
-            problems.add("the child JVM exited with " + exit + " before the workload had finished:\n" + child.output());
+            problems.add("the child JVM exited with " + exit + " before the workload had finished:"
+                    + String.join("", events(Event.EXITED)) + '\n' + lastOutput(child));
         }
+    }
+
+    private static String lastOutput(Jvm child) {
+        List<String> lines = child.lines("").stream()
+                .filter(line -> !line.isEmpty() && !line.startsWith(Rule.HIT) && !line.startsWith(Rule.FIRED))
+                .toList();
+        return String.join("\n", lines.subList(Math.max(0, lines.size() - MAX_OUTPUT_LINES), lines.size()))
+                .indent(2)
+                .stripTrailing();
     }
 
     private void reportThrown(Event event) throws IOException {

@@ -2,6 +2,7 @@ package io.stave.crash.byteman;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -161,7 +162,10 @@ class ApplicationCrashIT {
         assertFinds("FAILED mine", failure(test, ApplicationCrashIT::bothOrNeither));
 
         Files.writeString(script, rule.formatted("renamed"));
-        assertFinds("matches no code", assertThrows(IllegalArgumentException.class, () -> test.verify(ANYTHING)));
+        String message = assertThrows(IllegalArgumentException.class, () -> test.verify(ANYTHING))
+                .getMessage();
+        assertFinds("mine.btm.*matches no code", message);
+        assertFalse(message.contains("rules.btm"), message);
     }
 
     @Test
@@ -172,7 +176,7 @@ class ApplicationCrashIT {
     }
 
     @Test
-    void workloadThatHangsThrowsOrExitsIsReportedAsThat() {
+    void workloadThatHangsOrThrowsIsReportedAsThat() {
         assertFinds(
                 "(?s)the workload hangs.*thread main",
                 failure(
@@ -183,13 +187,40 @@ class ApplicationCrashIT {
                 "the workload threw .*NumberFormatException.*oops",
                 failure(
                         CrashTest.of((store, done) -> Integer.parseInt(System.getProperty("n")))
-                                .jvmOptions("-Dn=oops"),
+                                .jvmOptions("-Dn=oops", "-XX:+UseG1GC"),
                         ANYTHING));
-        assertFinds("exited with 0 before", failure(CrashTest.of((store, done) -> System.exit(0)), ANYTHING));
     }
 
     @Test
-    void optionsApplyToTheWorkload() {
+    void exitIsReportedWithItsCallerAndOutputIsBounded() throws IOException {
+        CrashTest test = CrashTest.of((store, done) -> {
+            pair(store, done);
+            System.out.print("chatter\n".repeat(300_000));
+            System.err.print("chatter\n".repeat(300_000));
+            pair(store, done);
+            System.exit(0);
+        });
+        String message = failure(test, ANYTHING);
+
+        assertTrue(Files.size(Path.of(
+                        message.substring(message.indexOf(directory.toString())).strip(), "child.log"))
+                < 2 << 20);
+        assertFinds("exited with 0 before.*\\s+at .*System.exit.*\\s+at .*exitIsReported", message);
+        assertFalse(message.contains("HIT") || message.lines().count() > 100, message);
+    }
+
+    @Test
+    void faultsAreSeenIfTheWorkloadRedirectsItsOutput() {
+        CrashTest test = CrashTest.of((store, done) -> {
+            System.setOut(new PrintStream(new ByteArrayOutputStream()));
+            pair(store, done);
+        });
+        assertFinds("the check failed", failure(test.only("after write 1"), ApplicationCrashIT::bothOrNeither));
+    }
+
+    @Test
+    void optionsApplyToTheWorkloadInAnyDirectory() {
+        System.setProperty(DIRECTORY, directory.resolve("jdk=17, 100% #1").toString());
         CrashTest.of((store, done) -> store.put(new byte[1], new byte[5000]))
                 .options(options -> options.blobThreshold(2000))
                 .only("blob: referenced")

@@ -58,7 +58,7 @@ public final class Rules {
         if (script.isEmpty()) {
             throw new IllegalArgumentException("no cluster rule starts with '" + prefix + "'");
         }
-        return List.of(Byteman.agentOption(script, scratch));
+        return Byteman.agentOptions(script, scratch);
     }
 
     static Map<Rule, String> typeErrors(List<Rule> rules) throws IOException, InterruptedException {

@@ -84,7 +84,7 @@ final class SuiteRunner extends Runner {
     }
 
     @Override
-    protected Jvm start(String agent) throws Exception {
+    protected Jvm start(List<String> agent) throws Exception {
         Phase phase = fault.phase();
         if (phase == Phase.RECOVERY) {
             leaveCrashedStore();
@@ -92,7 +92,7 @@ final class SuiteRunner extends Runner {
         if (!concurrent()) {
             List<String> arguments = new ArrayList<>(List.of(experiment.operation(), experiment.exception()));
             arguments.addAll(settings.toArguments());
-            return Jvm.start(OperationWorkload.class, List.of(agent), arguments);
+            return Jvm.start(OperationWorkload.class, agent, arguments);
         }
         // Delays are armed at once: some delay what happens only early on, such as the first resize of the keydir.
         String arming =
@@ -102,7 +102,8 @@ final class SuiteRunner extends Runner {
                         fault.is(Kind.DELAY) ? Arming.FROM_START : Arming.afterWrites(random.nextInt(20, 400));
                     case CLOSE -> Arming.ON_CLOSE;
                 };
-        List<String> options = new ArrayList<>(List.of(agent, arming));
+        List<String> options = new ArrayList<>(agent);
+        options.add(arming);
         options.addAll(storeOptions());
         if (fault.is(Kind.KILL) && phase == Phase.WORKLOAD) {
             options.add(PartialMerges.OPTION);

@@ -1,5 +1,6 @@
 package io.stave.crashtest.runner;
 
+import java.io.File;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
@@ -7,10 +8,13 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Type-checks rules and loads them into child JVMs. Byteman is found on the class path, and runs only in children. */
 public final class Byteman {
+
+    private static final String SCRIPT = "rules.btm";
 
     private Byteman() {}
 
@@ -34,12 +38,15 @@ public final class Byteman {
         }
     }
 
-    /** Writes a script to {@code scratch} and returns the JVM option that loads it. */
-    public static String agentOption(String script, Path scratch) throws IOException {
-        Path file = Files.writeString(scratch.resolve("rules.btm"), script);
+    /** Writes a script to {@code scratch} and returns the JVM options that load it. */
+    public static List<String> agentOptions(String script, Path scratch) throws IOException {
+        Files.writeString(scratch.resolve(SCRIPT), script);
         Path agent = jar();
-        // Rules on JDK classes need Byteman on the boot class path.
-        return "-javaagent:" + agent + "=script:" + file + ",boot:" + agent;
+        // Rules on JDK classes need Byteman on the boot class path. The script is found there too, because the
+        // agent's arguments cannot hold a path with a comma.
+        return List.of(
+                "-Xbootclasspath/a:" + agent + File.pathSeparator + scratch,
+                "-javaagent:" + agent + "=resourcescript:" + SCRIPT);
     }
 
     /**
@@ -51,7 +58,7 @@ public final class Byteman {
         Map<Rule, String> errors = new LinkedHashMap<>();
         Scratch scratch = Scratch.create("rules");
         try {
-            typeCheck(rules, scratch.resolve("rules.btm"), classPath, errors);
+            typeCheck(rules, scratch.resolve(SCRIPT), classPath, errors);
         } finally {
             scratch.delete();
         }
@@ -71,7 +78,12 @@ public final class Byteman {
                 return;
             }
             if (rules.size() == 1) {
-                errors.put(rules.get(0), "the rule does not compile or matches no code:\n" + checker.output());
+                // Positions in the generated script would mislead.
+                String position = "( loaded from| file)? " + Pattern.quote(file.toString()) + "( line \\d+)?( :)?";
+                errors.put(
+                        rules.get(0),
+                        "the rule does not compile or matches no code:\n"
+                                + checker.output().replaceAll(position, ""));
                 return;
             }
         }

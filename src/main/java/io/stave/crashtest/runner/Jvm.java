@@ -14,6 +14,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A child JVM whose output is collected as it arrives. It uses the parent's JDK and class path, is tuned for fast
@@ -32,6 +34,8 @@ public final class Jvm implements AutoCloseable {
 
     /** The number of trailing lines that {@link #output()} shows first. */
     private static final int TAIL_LINES = 40;
+
+    private static final Pattern COLLECTOR = Pattern.compile("-XX:\\+Use\\w+GC\\b");
 
     private final Process process;
     private final Thread listener;
@@ -63,11 +67,21 @@ public final class Jvm implements AutoCloseable {
             throws IOException {
         List<String> command = new ArrayList<>(prefix);
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xshare:auto"));
+        command.addAll(List.of("-Xmx256m", "-XX:TieredStopAtLevel=1", "-Xshare:auto"));
+        if (!selectsCollector(options)) {
+            command.add("-XX:+UseSerialGC");
+        }
         command.addAll(options);
         command.addAll(List.of("-cp", classPath, main));
         command.addAll(arguments);
         return new Jvm(new ProcessBuilder(command).redirectErrorStream(true).start());
+    }
+
+    /** A JVM refuses to start with two garbage collectors, and also takes options from its environment. */
+    private static boolean selectsCollector(List<String> options) {
+        Stream<String> inherited = Stream.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")
+                .map(name -> System.getenv().getOrDefault(name, ""));
+        return Stream.concat(options.stream(), inherited).anyMatch(COLLECTOR.asPredicate());
     }
 
     private void listen() {

@@ -220,8 +220,9 @@ public record Rule(Path script, String name, List<Setting> settings, String head
         return "RULE " + name + '\n' + header + "IF " + when + "\nDO " + actions + "\nENDRULE\n";
     }
 
-    /** Starts a new line, because the workload may have left one unfinished. */
+    /** Bypasses {@code System.out}, which the workload may have replaced, and ends any unfinished line first. */
     private String print(String tag) {
-        return "System.out.append(\"\\n" + tag + name + "\\n\")";
+        return "(new java.io.PrintStream(new java.io.FileOutputStream(java.io.FileDescriptor.out))).append(\"\\n" + tag
+                + name + "\\n\")";
     }
 }

@@ -33,8 +33,8 @@ public abstract class Runner {
         this.random = new SplittableRandom(seed ^ fault.name().hashCode());
     }
 
-    /** Starts the child. {@code agent} is the JVM option that loads the rules. */
-    protected abstract Jvm start(String agent) throws Exception;
+    /** Starts the child. {@code agent} holds the JVM options that load the rules. */
+    protected abstract Jvm start(List<String> agent) throws Exception;
 
     /** Returns once the child has ended, and adds what it did wrong to {@link #problems}. */
     protected abstract void drive(Jvm child) throws Exception;
@@ -73,7 +73,7 @@ public abstract class Runner {
     /** Runs the child, which is killed however this method ends. */
     public final void inject() throws InterruptedException {
         attempt(() -> {
-            try (Jvm child = start(Byteman.agentOption(script(), scratch.path()))) {
+            try (Jvm child = start(Byteman.agentOptions(script(), scratch.path()))) {
                 try {
                     drive(child);
                     childEnded = true;
