@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.crash.support.ServerConnection;
 import io.stave.crash.support.ServerConnection.Request;
+import io.stave.crash.support.ServerConnection.Response;
 import io.stave.crashtest.runner.Jvm;
 import io.stave.server.Main;
 import io.stave.server.cluster.NetworkTest;
@@ -71,7 +72,8 @@ final class ScaleNode implements AutoCloseable {
         while (!condition.getAsBoolean()) {
             assertTrue(
                     process.isAlive() && System.nanoTime() < deadline,
-                    () -> "gave up waiting for " + what + ":\n" + process.output());
+                    () -> (process.isAlive() ? "timed out waiting for " : "the node exited before ") + what + ":\n"
+                            + process.output());
             TimeUnit.MILLISECONDS.sleep(100);
         }
     }
@@ -92,6 +94,12 @@ final class ScaleNode implements AutoCloseable {
         Matcher metric = Pattern.compile("(?m)^stave_keys(?:\\{.*})? (\\S+)").matcher(get("/metrics"));
         assertTrue(metric.find(), "the node reports no key count");
         return (long) Double.parseDouble(metric.group(1));
+    }
+
+    Response call(String command) throws IOException {
+        try (ServerConnection connection = connect()) {
+            return connection.call(command);
+        }
     }
 
     ServerConnection connect() throws IOException {

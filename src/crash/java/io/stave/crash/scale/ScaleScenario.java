@@ -1,5 +1,6 @@
 package io.stave.crash.scale;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.crashtest.runner.Scratch;
@@ -20,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 final class ScaleScenario implements AutoCloseable {
 
     /** From the start of the servers to the mass expiry. */
-    private static final long EXPIRY_DELAY_MILLIS = 15_000;
+    private static final long EXPIRY_DELAY_MILLIS = 40_000;
 
     private final Path directory;
     private final int keys;
@@ -58,10 +59,11 @@ final class ScaleScenario implements AutoCloseable {
         long logTime = ScaleData.logTime(replica(nodes.get(1)));
         nodes.forEach(node -> addExpiringKeys(replica(node), logTime));
         measureExpiry();
-        measure("split", () -> nodes.get(0).run("cluster", "shards", "2"));
-        measureRestarts();
         measure("replacement", this::replaceNode);
         measure("backup", this::backUp);
+        // Late, because every shard holds all the data until its cleanup, which would triple the copying.
+        measure("split", () -> nodes.get(0).run("cluster", "shards", "2"));
+        measureRestarts();
         return waits;
     }
 
@@ -99,9 +101,10 @@ final class ScaleScenario implements AutoCloseable {
             node.awaitReady();
         }
         long swept = keys + keys / 20;
-        assertTrue(nodes.get(0).keys() > swept, "the keys expired before the servers were ready");
+        assertFalse(nodes.get(0).call("GET expiring0").isNothing(), "the keys expired before the servers were ready");
         measure("mass expiry", () -> {
             for (ScaleNode node : nodes) {
+                assertTrue(node.call("DBSIZE").isDone()); // waits for the keydir; until then, keys() is an estimate
                 node.await("the sweep", () -> node.keys() <= swept);
             }
         });
@@ -109,7 +112,7 @@ final class ScaleScenario implements AutoCloseable {
 
     private void measureRestarts() throws Exception {
         measure("restart", () -> {
-            for (ScaleNode node : nodes) {
+            for (ScaleNode node : nodes.stream().filter(node -> node.inService).toList()) {
                 node.stop();
                 node.start();
                 node.awaitReady();
