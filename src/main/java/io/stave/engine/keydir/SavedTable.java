@@ -8,6 +8,7 @@ import java.nio.ByteOrder;
 import org.agrona.collections.Int2IntHashMap;
 import org.agrona.collections.Long2LongCounterMap;
 import org.agrona.collections.LongLongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link SlotTable} as it was saved in the keydir image, searched in place until it has been copied into memory.
@@ -251,6 +252,19 @@ public final class SavedTable {
 
         int keys() {
             return keys;
+        }
+
+        /**
+         * Undoes the accounting of a key that was written during the run, which gave it the location {@code restored}.
+         */
+        void superseded(long high, int low, @Nullable Location restored) {
+            if (restored != null) {
+                corrections.getAndAdd(restored.segment, -restored.length);
+            }
+            int at = replayed.search(high, low);
+            if (at >= 0 && !RecordOrder.isTombstone(replayed.sequence(at))) { // the writer has subtracted this one
+                corrections.getAndAdd(replayed.segment(at), Location.length(replayed.packed(at)));
+            }
         }
 
         /** Reports by how much the live bytes of each segment differ from those of its replayed records. */

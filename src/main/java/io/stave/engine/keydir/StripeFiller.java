@@ -1,7 +1,9 @@
 package io.stave.engine.keydir;
 
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.Objects;
+import java.util.Set;
 import org.agrona.collections.LongLongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +28,11 @@ public final class StripeFiller {
     // Guarded by the stripe.
     private int tombstones;
     private int expectedSlots;
+
+    /** During a {@link #restore}, the keys written since it began. */
+    private @Nullable Set<WrittenKey> written;
+
+    private record WrittenKey(long high, int low) {}
 
     @SuppressWarnings("UnusedVariable")
     private long prefetched; // keeps the prefetch loads from being optimized away
@@ -111,6 +118,9 @@ public final class StripeFiller {
      * @return whether a put was superseded; tombstones and saved slots are not reported
      */
     boolean offer(long high, int low, long order, int segment, long packed, boolean live, Location superseded) {
+        if (written != null) {
+            written.add(new WrittenKey(high, low));
+        }
         SlotTable current = stripe.openTable();
         int at = current.search(high, low);
         if (at < 0) {
@@ -152,53 +162,83 @@ public final class StripeFiller {
     }
 
     /**
-     * Finishes by combining the saved table with the offered records.
+     * Finishes by combining the saved table with the offered records. It works on a copy of them outside the monitor:
+     * writes are spread over all stripes, so they would otherwise stall for most of the load.
      *
      * @param liveBytes receives, by segment handle, the bytes to add to those of the puts that were not superseded
      * @throws IOException if the saved table is damaged, in which case nothing has changed
      */
     public void restore(LongLongConsumer liveBytes) throws IOException {
+        Set<WrittenKey> since = new HashSet<>();
+        Stripe draft = new Stripe(memory);
+        SlotTable replayed;
+        synchronized (stripe) {
+            SlotTable current = stripe.openTable();
+            replayed = current.slots == 0
+                    ? current
+                    : current.copy(current.slots, current.slots - current.homes, true, true, memory);
+            written = since;
+        }
+        try {
+            SavedTable.Restoration restoration = combine(replayed, draft);
+            synchronized (stripe) {
+                SlotTable current = stripe.openTable();
+                since.forEach(key -> catchUp(key, current, draft, restoration));
+                stripe.filled(draft.openTable(), draft.count());
+                draft.filled(current, 0); // to be retired below
+                restoration.reportLiveBytes(liveBytes);
+            }
+        } finally {
+            synchronized (stripe) {
+                written = null;
+            }
+            replayed.retire(memory);
+            draft.close();
+        }
+    }
+
+    /** Fills {@code draft}, which owns its table even if this fails. */
+    private SavedTable.Restoration combine(SlotTable replayed, Stripe draft) throws IOException {
         SavedTable table = Objects.requireNonNull(saved);
+        long maxKeys = (long) table.shape().keys() + stripe.count();
+        int slots = table.shape().slots();
+        if (maxKeys > TableSizing.limit(slots)) {
+            slots = slotsFor(maxKeys);
+        }
+        int homes = Math.max(0, slots - TableSizing.tail(slots));
         for (int attempt = 0; ; attempt++) {
-            long maxKeys = (long) table.shape().keys() + stripe.count();
-            int slots = table.shape().slots();
-            if (maxKeys > TableSizing.limit(slots)) {
-                slots = slotsFor(maxKeys);
-            }
-            int homes = Math.max(0, slots - TableSizing.tail(slots));
-            if (attempt > 0) { // the overflow area was too short
-                slots = TableSizing.slotsFor(slots + ((long) TableSizing.tail(slots) << attempt));
-            }
-            // Outside the monitor, because faulting in the pages is the slowest step.
-            if (tryRestore(table, SlotTable.allocate(slots, homes, false, memory), liveBytes)) {
-                return;
+            // Each further attempt has a longer overflow area.
+            int length =
+                    attempt == 0 ? slots : TableSizing.slotsFor(slots + ((long) TableSizing.tail(slots) << attempt));
+            SlotTable target = SlotTable.allocate(length, homes, false, memory);
+            replace(draft, target, 0);
+            SavedTable.Restoration restoration = table.new Restoration(replayed, target);
+            if (restoration.run()) {
+                int keys = restoration.keys();
+                replace(draft, isOversized(keys, target) ? compactCopy(target, keys) : target, keys);
+                return restoration;
             }
         }
     }
 
-    private boolean tryRestore(SavedTable table, SlotTable target, LongLongConsumer liveBytes) throws IOException {
-        SlotTable obsolete = target;
-        try {
-            synchronized (stripe) {
-                SlotTable replayed = stripe.openTable();
-                SavedTable.Restoration restoration = table.new Restoration(replayed, target);
-                if (!restoration.run()) {
-                    return false;
-                }
-                int keys = restoration.keys();
-                if (isOversized(keys, target)) {
-                    stripe.filled(compactCopy(target, keys), keys);
-                    replayed.retire(memory);
-                } else {
-                    stripe.filled(target, keys);
-                    obsolete = replayed;
-                }
-                restoration.reportLiveBytes(liveBytes);
-                return true;
-            }
-        } finally {
-            obsolete.retire(memory);
+    private void replace(Stripe draft, SlotTable table, int keys) {
+        SlotTable previous = draft.openTable();
+        draft.filled(table, keys);
+        if (previous != table) {
+            previous.retire(memory);
         }
+    }
+
+    private static void catchUp(WrittenKey key, SlotTable current, Stripe draft, SavedTable.Restoration restoration) {
+        int at = current.search(key.high, key.low);
+        if (at < 0) {
+            return; // the write ran out of memory
+        }
+        Location previous = new Location();
+        boolean replaced = RecordOrder.isTombstone(current.sequence(at))
+                ? draft.remove(key.high, key.low, previous)
+                : draft.put(key.high, key.low, current.segment(at), current.packed(at), previous);
+        restoration.superseded(key.high, key.low, replaced ? previous : null);
     }
 
     private SlotTable compactCopy(SlotTable loaded, int live) {

@@ -2,12 +2,15 @@ package io.stave.engine.keydir;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.agrona.collections.Int2IntHashMap;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +21,7 @@ class SavedTableTest {
     private static final int KNOWN = 1;
     private static final int GONE = 2;
     private static final int NEW = 3;
+    private static final int ACTIVE = 4;
     private static final long WATERMARK = 100;
 
     /** Fingerprints share their high words, and for odd seeds crowd the end of the table, which overflows. */
@@ -30,7 +34,7 @@ class SavedTableTest {
         int[] expected = new int[3 * highs.length]; // the segment, or 0
         HeapMemory memory = new HeapMemory();
         Location at = new Location();
-        long[] liveBytes = new long[NEW + 1];
+        long[] liveBytes = new long[ACTIVE + 1];
         try (CompactKeydir old = new CompactKeydir(memory);
                 CompactFiller filler = new CompactFiller(memory)) {
             CompactFeed feed = filler.feed(lost -> {});
@@ -51,12 +55,32 @@ class SavedTableTest {
                 }
             }
             feed.flush();
-            filler.stripe(0).backWith(save(old), () -> {});
+            AtomicBoolean restoring = new AtomicBoolean();
+            Runnable write = () -> {
+                int key = random.nextInt(expected.length);
+                expected[key] = random.nextBoolean() ? ACTIVE : 0;
+                liveBytes[expected[key]]++;
+                if (expected[key] == 0
+                        ? filler.keydir().remove(highs[key / 3], key, at)
+                        : filler.keydir().put(highs[key / 3], key, ACTIVE, key, 1, 0, at)) {
+                    liveBytes[at.segment]--;
+                }
+            };
+            filler.stripe(0)
+                    .backWith(
+                            save(old, () -> {
+                                if (restoring.get()) { // Writers on other threads must not wait for the copy.
+                                    assertTimeoutPreemptively(Duration.ofMinutes(1), () -> IntStream.range(0, 5)
+                                            .forEach(i -> write.run()));
+                                }
+                            }),
+                            () -> {});
             assertArrayEquals(expected, segments(filler.keydir(), highs));
+            restoring.set(true);
 
             filler.stripe(0).restore((segment, bytes) -> liveBytes[(int) segment] += bytes);
             assertArrayEquals(expected, segments(filler.keydir(), highs));
-            for (int segment : List.of(KNOWN, GONE, NEW)) {
+            for (int segment : List.of(KNOWN, GONE, NEW, ACTIVE)) {
                 assertEquals(
                         Arrays.stream(expected).filter(each -> each == segment).count(), liveBytes[segment]);
             }
@@ -64,7 +88,7 @@ class SavedTableTest {
         assertEquals(0, memory.bytes());
     }
 
-    private static SavedTable save(CompactKeydir keydir) {
+    private static SavedTable save(CompactKeydir keydir, Runnable beforeRead) {
         ByteBuffer slots = ByteBuffer.allocate((int) keydir.tableBytes(0) + SavedTable.BLOCK_LENGTH);
         TableShape shape = keydir.copyTable(0, slots);
         int payload = SavedTable.BLOCK_SLOTS * TableShape.SLOT;
@@ -72,7 +96,10 @@ class SavedTableTest {
         indexes.put(KNOWN, 0);
         indexes.put(NEW, 1);
         return new SavedTable(
-                (index, into) -> slots.get(index * payload, into, 0, payload),
+                (index, into) -> {
+                    beforeRead.run();
+                    slots.get(index * payload, into, 0, payload);
+                },
                 shape,
                 WATERMARK,
                 indexes,
