@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Fetches the records that an entry cursor is about to reach. The window grows with the length of the scan, so a short
- * scan wastes little. Not thread-safe.
+ * scan wastes little, unless {@link ScanLengths} predicts a longer one. Not thread-safe.
  */
 final class CursorReadAhead {
 
@@ -18,6 +18,7 @@ final class CursorReadAhead {
     private List<@Nullable Extent> window = List.of();
     private int next;
     private long reached;
+    private long predicted;
 
     CursorReadAhead(ReadAhead reads) {
         this.reads = reads;
@@ -26,12 +27,22 @@ final class CursorReadAhead {
     /** Returns the extent of the current key, if any. After a retry it may be another key's, which the read ignores. */
     @Nullable
     Extent advance(MergedKeys keys) {
-        if (next == window.size() && reached > 0 && reads.isWorthwhile()) {
-            long size = Math.max(Math.min(reached + 3, MAX_DOUBLED_WINDOW), reached / 4); // 4, 8, 16, 32, 32, ...
-            window = reads.fetch(keys.peek((int) Math.min(size, ReadAhead.MAX_KEYS)));
+        if (reached == 0) {
+            predicted = keys.lengths().start();
+        }
+        keys.lengths().countEntry();
+        if (next == window.size() && reads.isWorthwhile() && windowSize() > 1) {
+            window = reads.fetch(keys.peek((int) Math.min(windowSize(), ReadAhead.MAX_KEYS)));
             next = 0;
         }
         reached++;
         return next < window.size() ? window.get(next++) : null;
+    }
+
+    private long windowSize() {
+        if (reached == 0 || reached < predicted) {
+            return predicted - reached;
+        }
+        return Math.max(Math.min(reached + 3, MAX_DOUBLED_WINDOW), reached / 4); // 4, 8, 16, 32, 32, ...
     }
 }

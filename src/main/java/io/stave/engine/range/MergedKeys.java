@@ -51,6 +51,7 @@ public final class MergedKeys {
         this.filter = filter;
         this.workspace = workspace;
         this.heap = workspace.runs();
+
         for (int i = 0; i < workspace.count(); i++) {
             KeyRun run = heap[i];
             Bounds rest = filter.start(run.maxSequence);
@@ -64,6 +65,10 @@ public final class MergedKeys {
         for (int i = size / 2 - 1; i >= 0; i--) {
             sink(i);
         }
+    }
+
+    ScanLengths lengths() {
+        return workspace.lengths();
     }
 
     /** The number of initial seeks that an up-to-date {@link SortedView} would have deferred. */

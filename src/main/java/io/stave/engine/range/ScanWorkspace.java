@@ -62,6 +62,7 @@ final class ScanWorkspace {
     private final List<HintRun> hintRuns = new ArrayList<>();
     private final List<RecordRun> recordRuns = new ArrayList<>();
     private final DeferredRuns deferred = new DeferredRuns();
+    private final ScanLengths lengths = new ScanLengths();
     private @Nullable HintSorter sorter;
     private KeyRun[] runs = new KeyRun[16];
     private int count;
@@ -103,6 +104,10 @@ final class ScanWorkspace {
             hintRuns.get(usedHintRuns).reset(owner, segment, hint, run);
         }
         return hintRuns.get(usedHintRuns++);
+    }
+
+    ScanLengths lengths() {
+        return lengths;
     }
 
     DeferredRuns deferred() {

@@ -32,6 +32,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -217,6 +218,19 @@ class ReadAheadTest {
             assertEquals(4, count(FileOp.READ, () -> assertNext(cursor, 1, 2)));
             assertEquals(KEYS - 5, count(FileOp.READ, () -> assertNext(cursor, 2, KEYS)));
         }
+    }
+
+    @Test
+    void repeatedPageSizeIsReadAtOnceAndWithoutWaste() {
+        IntUnaryOperator readsOfPage = size -> count(FileOp.READ, () -> {
+            try (var cursor = scan()) {
+                assertNext(cursor, 0, size);
+            }
+        });
+        assertEquals(29, readsOfPage.applyAsInt(20));
+        Background.await(() -> readsOfPage.applyAsInt(20) == 20); // a garbage collection may reset the prediction
+        assertTrue(readsOfPage.applyAsInt(1) <= 20);
+        assertEquals(1, readsOfPage.applyAsInt(1));
     }
 
     @Test
