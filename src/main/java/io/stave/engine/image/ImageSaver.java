@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -32,11 +33,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. An inline store saves only on request.
  */
 public final class ImageSaver {
-
-    /** Tables are saved in batches of about this size, which bounds the time that a close or checkpoint waits. */
-    private static final long BATCH_BYTES = 64 << 20;
-
-    private static final int MAX_BATCH_TABLES = 16;
 
     /** A store that is written slowly but never idle spends 1/N of the time on tables that are behind. */
     private static final int SPARE_TIME_DIVISOR = 200;
@@ -63,6 +59,9 @@ public final class ImageSaver {
     private final AtomicInteger pauses = new AtomicInteger();
     private volatile long changesAtTick = -1;
     private volatile boolean idle;
+
+    /** Once the store is closing, the time at which a batch ends early. */
+    private volatile @Nullable Long closeDeadline;
 
     /** Whether the worker has nothing to do until the keydir changes. */
     private volatile boolean upToDate;
@@ -122,8 +121,8 @@ public final class ImageSaver {
         long keys = load.keydir().count();
         long started = System.nanoTime();
         boolean spareTime = catchUp || (idle && changes.getAsLong() == changesAtTick) || started - nextSpareTime >= 0;
-        int max = (int) Math.min(MAX_BATCH_TABLES, 1 + BATCH_BYTES * CompactKeydir.stripes() / (bytes + 1));
-        List<Integer> tables = policy().due(changes.getAsLong(), keys, spareTime, max);
+
+        List<Integer> tables = policy().due(changes.getAsLong(), keys, spareTime, SavePolicy.BATCH);
         if (tables.isEmpty()) {
             upToDate = spareTime;
             return false;
@@ -133,9 +132,15 @@ public final class ImageSaver {
             nextAttempt = started + RETRY_NANOS;
             return false;
         }
-        save(tables);
+        // A checkpoint, an eviction or a close waits for one table, not for the batch.
+        save(tables, () -> saving.hasQueuedThreads() || !onDisk.get() || isPastCloseDeadline());
         nextSpareTime = started + (System.nanoTime() - started) * SPARE_TIME_DIVISOR;
         return true;
+    }
+
+    private boolean isPastCloseDeadline() {
+        Long deadline = closeDeadline;
+        return deadline != null && System.nanoTime() - deadline >= 0;
     }
 
     private SavePolicy policy() {
@@ -158,13 +163,17 @@ public final class ImageSaver {
 
     /** Saves these tables of a compact keydir now, whether or not they are due. */
     public void save(List<Integer> tables) throws IOException {
+        save(tables, () -> false);
+    }
+
+    private void save(List<Integer> wanted, BooleanSupplier stop) throws IOException {
         load.await();
         saving.lock();
         try {
             SavePolicy current = policy();
             long before = changes.getAsLong();
             onDisk.set(true);
-            writer.save((CompactKeydir) load.keydir(), tables);
+            List<Integer> tables = writer.save((CompactKeydir) load.keydir(), wanted, stop);
             long keys = load.keydir().count();
             tables.forEach(table -> current.saved(table, before, keys));
             store.errorHandler().recoverable().succeeded(Work.IMAGE);
@@ -228,14 +237,15 @@ public final class ImageSaver {
 
     /** Stops the worker. */
     public void close() {
+        closeDeadline = System.nanoTime();
         worker.close();
     }
 
     /** Spends a moment of a clean close on the tables that are behind. */
     public void saveBeforeClose() {
-        long started = System.nanoTime();
+        closeDeadline = System.nanoTime() + CLOSE_NANOS;
         boolean more = !store.settings().inline() && load.isComplete();
-        while (more && System.nanoTime() - started < CLOSE_NANOS) {
+        while (more && !isPastCloseDeadline()) {
             more = saveDue(true);
         }
     }

@@ -11,14 +11,17 @@ import java.util.List;
  * keydir since it was saved, and an open has to read that many records for it.
  *
  * <ul>
- *   <li>Under sustained writes, the tables are saved in turn, evenly spread over a <i>cycle</i> of changes. That bounds
- *       both the replay and the bytes saved per change.
+ *   <li>Under sustained writes, the tables are saved in batches, evenly spread over a <i>cycle</i> of changes. That
+ *       bounds both the replay and the bytes saved per change.
  *   <li>A table that is <i>behind</i>, by a much smaller lag, is saved whenever there is time to spare.
  * </ul>
  *
  * <p>Not thread-safe.
  */
 final class SavePolicy {
+
+    /** The tables of a batch share an fsync of the log, which slows unsynced writers if it is frequent. */
+    static final int BATCH = 32;
 
     /** A cycle has 1/N as many changes as there are keys, which saves about 240 bytes per change. */
     private static final int CYCLE_DIVISOR = 8;
@@ -82,7 +85,8 @@ final class SavePolicy {
             }
         }
         behind.sort(Comparator.comparingLong(table -> savedAt[table]));
-        long owed = spareTime ? max : Math.max(overdue, (changes - paidUpTo) / (cycle / savedAt.length));
+        long paced = (changes - paidUpTo) / (cycle / savedAt.length);
+        long owed = spareTime ? max : Math.max(overdue, paced - paced % BATCH);
         return behind.subList(0, (int) Math.min(owed, Math.min(max, behind.size())));
     }
 }

@@ -16,8 +16,10 @@ import io.stave.engine.segments.ObsoleteFiles;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -59,17 +61,28 @@ public final class TableWriter {
         this.syncLog = syncLog;
     }
 
-    /** Saves these tables of a fully loaded keydir. They share one fsync of the log. */
-    void save(CompactKeydir keydir, List<Integer> tables) throws IOException {
+    /**
+     * Saves these tables of a fully loaded keydir. They share one fsync of the log.
+     *
+     * @param stop asked after each table whether to skip the rest
+     * @return the tables that were saved
+     */
+    List<Integer> save(CompactKeydir keydir, List<Integer> wanted, BooleanSupplier stop) throws IOException {
+        List<Integer> tables = new ArrayList<>();
         store.manifestEditor().persistHistory();
         try {
-            for (int table : tables) {
+            for (int table : wanted) {
+                tables.add(table);
                 write(keydir, table);
+                if (stop.getAsBoolean()) {
+                    break;
+                }
             }
             syncLog.run();
             for (int table : tables) {
                 directory.rename(temporaryName(table), TableFile.name(table));
             }
+            return tables;
         } catch (ForceFailedException e) {
             throw store.errorHandler().stop(e);
         } catch (IOException | RuntimeException | Error e) {

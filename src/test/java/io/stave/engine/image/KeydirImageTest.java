@@ -28,6 +28,7 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.model.SimulatedProcess;
+import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.QuietLog;
@@ -302,6 +303,27 @@ class KeydirImageTest {
             assertEquals(List.of(), KeydirImage.files(disk));
             StoreInternals.imageSaver(store).catchUp();
             assertEquals(List.of(), KeydirImage.files(disk));
+        }
+    }
+
+    @Test
+    void checkpointEndsABatchAfterTheCurrentTable() throws Exception {
+        GateDirectory gate = new GateDirectory(disk);
+        try (Stave store = Engine.open(gate, OPTIONS, EngineSettings.INLINE.withImageKeys(KEYS))) {
+            fill(store, 1);
+            ImageSaver saver = StoreInternals.imageSaver(store);
+            AtomicReference<Background<List<String>>> paused = new AtomicReference<>();
+            gate.rule((operation, name, position, length) -> {
+                if (name.startsWith(TableFile.name(0)) && paused.get() == null) {
+                    paused.set(Background.run(
+                                    () -> saver.whilePaused(() -> assertDoesNotThrow(() -> KeydirImage.files(disk))))
+                            .awaitWaiting());
+                }
+            });
+            saver.catchUp();
+            assertEquals(List.of(TableFile.name(0)), paused.get().join());
+            saver.catchUp();
+            assertEquals(CompactKeydir.stripes(), KeydirImage.files(disk).size());
         }
     }
 

@@ -34,12 +34,14 @@ class SavePolicyTest {
         long[] savedAt = new long[TABLES];
         int saves = 0;
         for (long changes = 0; changes < KEYS; changes += 400_000) {
-            for (int table : policy.due(changes, KEYS, false, TABLES)) {
+            List<Integer> due = policy.due(changes, KEYS, false, TABLES);
+            assertEquals(0, due.size() % SavePolicy.BATCH);
+            for (int table : due) {
                 policy.saved(table, changes, KEYS);
                 savedAt[table] = changes;
                 saves++;
             }
-            assertTrue(changes - Arrays.stream(savedAt).min().orElseThrow() < KEYS / 7);
+            assertTrue(changes - Arrays.stream(savedAt).min().orElseThrow() < KEYS / 6);
         }
         assertTrue(saves <= 8 * TABLES, saves + " saves");
     }
