@@ -228,9 +228,25 @@ public final class StoreComponents {
         MergeInputs inputs =
                 new MergeInputs(segments, sizing, space, reclaimer, manifestEditor.retention(), compression);
         this.merger = new Merger(
-                writing, keydirUpdater, load::await, writeQueue, log, sealer, reclaimer, inputs, snapshots, sweeper);
+                writing,
+                keydirUpdater,
+                load::await,
+                writeQueue,
+                log,
+                sealer,
+                reclaimer,
+                inputs,
+                snapshots,
+                sweeper,
+                controller);
         MergeRateLimiter limiter = new MergeRateLimiter(
-                options.mergePolicy(), latency, NanoClock.SYSTEM, controller::engaged, merger::awaited, Thread::yield);
+                options.mergePolicy(),
+                latency,
+                NanoClock.SYSTEM,
+                controller::mergeDutyCycle,
+                controller::engaged,
+                merger::awaited,
+                Thread::yield);
         this.backgroundMerge = new BackgroundMerge(
                 writing,
                 options,

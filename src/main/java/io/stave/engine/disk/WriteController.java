@@ -23,6 +23,9 @@ import java.util.concurrent.TimeUnit;
  * settles near 0.5, where both run at the same rate. If a merge is held up by something else, writers continue at 1/16
  * of its rate.
  *
+ * <p>Durable writers share the disk with merges, and a merge at full speed nearly stops them. They get <i>headroom</i>
+ * of 1/64 of the store before throttling begins. As garbage fills it, merges go from half speed to full speed.
+ *
  * <p>Writers stall only if a merge can help, which the background merge reports after each planning pass. If it found
  * nothing to do, the current garbage is tolerated but later growth is not, because on a busy machine writers can get
  * far ahead before the next pass. A group stalls for at most half a second, and a group of deletes not at all. Stalls
@@ -52,6 +55,13 @@ public final class WriteController {
 
     private static final double MAX_NANOS_PER_BYTE = 100_000;
 
+    private static final int HEADROOM_DIVISOR = 64;
+
+    private static final double MIN_MERGE_DUTY_CYCLE = 0.5;
+
+    /** Merges return to full speed this long after the last durable write. */
+    static final long DURABLE_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
     /** Any amount of garbage is tolerated, because merging is suspended. */
     private static final long ALL = Long.MAX_VALUE;
 
@@ -72,6 +82,8 @@ public final class WriteController {
     private volatile double strength;
     private volatile long lastNanos;
     private volatile long totalNanos;
+    private volatile double headroomUsed = 1;
+    private volatile long syncedAt;
 
     // Leader only.
     /** Bytes left to append before garbage is recounted. */
@@ -82,6 +94,9 @@ public final class WriteController {
 
     /** Stall time accrued since the last stall, in nanoseconds. */
     private double owed;
+
+    /** The bytes admitted since the last durable write, by which the headroom has shrunk. */
+    private long unsyncedBytes = Long.MAX_VALUE / 2;
 
     public WriteController(LiveSegments segments, SegmentSizing sizing, MergePolicy policy, NanoClock clock) {
         this.segments = segments;
@@ -122,9 +137,10 @@ public final class WriteController {
      * @param fullness how close the disk is to full, from 0 to 1
      */
     public void admit(long bytes, double fullness) {
+        unsyncedBytes += bytes;
         bytesUntilRecount -= bytes;
         if (bytesUntilRecount <= 0 || usedTolerance != tolerated) {
-            updateStrength();
+            updateStrength(fullness);
         }
         double now = Math.max(strength, helpful ? fullness : 0);
         owed = now == 0 ? 0 : owed + bytes * stallPerByte(now);
@@ -137,13 +153,26 @@ public final class WriteController {
         }
     }
 
+    /** Records that writers have waited for an fsync. Leader only. */
+    public void synced() {
+        unsyncedBytes = 0;
+        syncedAt = clock.nanos();
+    }
+
+    /** The share of the time that a background merge should run, for the sake of durable writers. */
+    public double mergeDutyCycle() {
+        return clock.nanos() - syncedAt >= DURABLE_TIMEOUT_NANOS
+                ? 1
+                : MIN_MERGE_DUTY_CYCLE + (1 - MIN_MERGE_DUTY_CYCLE) * headroomUsed;
+    }
+
     /** The stall per byte, in nanoseconds. */
     private double stallPerByte(double now) {
         double times = now >= 1 ? MAX_STALL_FACTOR : Math.min(MAX_STALL_FACTOR, now / (1 - now));
         return nanosPerByte * times;
     }
 
-    private void updateStrength() {
+    private void updateStrength(double fullness) {
         long beyond = tolerated;
         usedTolerance = beyond;
         if (beyond == ALL) {
@@ -152,12 +181,14 @@ public final class WriteController {
             return;
         }
         Garbage garbage = countGarbage();
-        strength = strength(garbage.dead, Math.max(beyond, garbage.limit), garbage.step);
+        long headroom = fullness > 0 ? 0 : Math.max(0, garbage.headroom - unsyncedBytes);
+        headroomUsed = headroom == 0 ? 1 : strength(garbage.dead, garbage.limit, headroom);
+        strength = strength(garbage.dead, Math.max(beyond, garbage.limit + headroom), garbage.step);
         bytesUntilRecount = garbage.step / RECOUNTS_PER_STEP;
     }
 
-    /** Totals over all segments: the garbage that counts, the throttling threshold, and the step size. */
-    private record Garbage(long dead, long limit, long step) {}
+    /** Totals over all segments: the garbage that counts, the throttling threshold, its headroom, and the step size. */
+    private record Garbage(long dead, long limit, long headroom, long step) {}
 
     private Garbage countGarbage() {
         long total = 0;
@@ -175,7 +206,8 @@ public final class WriteController {
         // Garbage in the active segment cannot be merged yet, so stalling for it would not help.
         long dead = sealed + Math.max(0, unsealed - length);
         long limit = GarbageThreshold.forThrottling(policy, total, sizing.minGarbage());
-        return new Garbage(dead, limit, Math.max(length, total / SegmentSizing.SHARES) / 2);
+        long headroom = Math.min(total / HEADROOM_DIVISOR, policy.deadBytes() - limit);
+        return new Garbage(dead, limit, headroom, Math.max(length, total / SegmentSizing.SHARES) / 2);
     }
 
     /** The throttling strength for this amount of garbage, from 0 to 1. */

@@ -12,6 +12,7 @@ import java.util.function.LongConsumer;
  * @param now values that expire at or before this time, in epoch milliseconds, are dropped
  * @param retainAfter deletes and expired values with a higher sequence are retained for the change feed
  * @param cancelled whether the round must stop at its next record
+ * @param yieldsDisk whether the round should favor durable writers over its own speed
  * @param moved receives the number of bytes read or written, and occasionally 0 during other work
  */
 record MergeContext(
@@ -22,5 +23,6 @@ record MergeContext(
         RoundEncoding encoding,
         OutputBudget budget,
         BooleanSupplier cancelled,
+        BooleanSupplier yieldsDisk,
         LongConsumer moved,
         StoreLog logger) {}

@@ -13,6 +13,7 @@ import io.stave.engine.segments.SegmentWriter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Writes one output segment of a merge and collects its hint entries. Not thread-safe. */
@@ -20,12 +21,16 @@ final class MergeOutput implements Closeable {
 
     /**
      * The log's fsyncs queue behind an output's, so a whole segment at once would stall durable writes for 100 ms or
-     * more. Much smaller steps would delay enough groups to raise the 99th percentile.
+     * more.
      */
     static final int BYTES_PER_SYNC = 16 << 20;
 
+    /** Delays a durable write by about 2 ms, but is too slow for a merge that has fallen behind. */
+    private static final int BYTES_PER_YIELDING_SYNC = 1 << 20;
+
     private final DiskSpace space;
     private final OutputBudget budget;
+    private final BooleanSupplier yieldsDisk;
     private final SegmentWriter segment;
     private final HintBuffer hint;
     private long unsynced;
@@ -56,6 +61,7 @@ final class MergeOutput implements Closeable {
         WriteContext store = context.store();
         this.space = store.space();
         this.budget = context.budget();
+        this.yieldsDisk = context.yieldsDisk();
         this.hint = hint;
         this.segment = SegmentWriter.create(
                 store.directory(), store.manifestEditor().storeId(), id, expected, dictionary, this::write);
@@ -67,7 +73,7 @@ final class MergeOutput implements Closeable {
         file.write(copies, position);
         space.round().copied(bytes);
         unsynced += bytes;
-        if (unsynced >= BYTES_PER_SYNC) {
+        if (unsynced >= (yieldsDisk.getAsBoolean() ? BYTES_PER_YIELDING_SYNC : BYTES_PER_SYNC)) {
             unsynced = 0;
             file.force();
         }

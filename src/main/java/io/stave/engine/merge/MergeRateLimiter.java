@@ -6,11 +6,12 @@ import io.stave.engine.common.ReadLatency;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.DoubleSupplier;
 import java.util.function.LongConsumer;
 
 /**
- * Throttles background merges to the policy's byte rate and, while read latency exceeds the policy's limit, to a
- * reduced duty cycle.
+ * Throttles background merges to the policy's byte rate and, while read latency exceeds the policy's limit or durable
+ * writers need the disk, to a reduced duty cycle.
  *
  * <p>The duty cycle halves whenever reads are too slow, down to 1/8, and otherwise grows by a quarter. An urgent merge
  * runs at full duty, because disk space matters more than read latency. The byte rate always applies unless the merge
@@ -49,6 +50,7 @@ public final class MergeRateLimiter {
     private final double slowdown;
     private final ReadLatency latency;
     private final NanoClock clock;
+    private final DoubleSupplier maxDutyCycle;
     private final BooleanSupplier urgent;
     private final BooleanSupplier cancelled;
     private final Runnable pause;
@@ -65,6 +67,7 @@ public final class MergeRateLimiter {
     /**
      * Creates a limiter, which {@link #during} applies to a round.
      *
+     * @param maxDutyCycle the share of the time that writers leave to the merge
      * @param urgent whether disk space currently matters more than read latency
      * @param cancelled whether the merge should finish without pausing
      * @param pause yields the processor
@@ -73,6 +76,7 @@ public final class MergeRateLimiter {
             MergePolicy policy,
             ReadLatency latency,
             NanoClock clock,
+            DoubleSupplier maxDutyCycle,
             BooleanSupplier urgent,
             BooleanSupplier cancelled,
             Runnable pause) {
@@ -82,6 +86,7 @@ public final class MergeRateLimiter {
         this.slowdown = policy.slowdown();
         this.latency = latency;
         this.clock = clock;
+        this.maxDutyCycle = maxDutyCycle;
         this.urgent = urgent;
         this.cancelled = cancelled;
         this.pause = pause;
@@ -91,7 +96,7 @@ public final class MergeRateLimiter {
 
     /** Returns a limiter that never pauses. */
     MergeRateLimiter unlimited() {
-        return new MergeRateLimiter(MergePolicy.automatic(), latency, clock, () -> true, () -> true, pause);
+        return new MergeRateLimiter(MergePolicy.automatic(), latency, clock, () -> 1, () -> true, () -> true, pause);
     }
 
     /** Runs a round, which reports the bytes it reads and writes, and occasionally 0 during other work. */
@@ -152,7 +157,7 @@ public final class MergeRateLimiter {
             adjustedAt = now;
             samples = latency.busySamples();
         }
-        owed += (now - workingSince) * (1 / dutyCycle - 1);
+        owed += (now - workingSince) * (1 / Math.min(dutyCycle, maxDutyCycle.getAsDouble()) - 1);
     }
 
     private void sleepUntil(long until) {

@@ -15,6 +15,7 @@ import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.SegmentSizing;
+import io.stave.engine.disk.WriteController;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentNames;
@@ -77,6 +78,7 @@ public final class Merger {
     private final BackgroundErrorHandler errorHandler;
     private final Counters counters;
     private final Sweeper sweeper;
+    private final WriteController controller;
     private final ExpiryClock clock;
     private final SegmentSizing sizing;
     private final DiskSpace space;
@@ -96,7 +98,8 @@ public final class Merger {
             Reclaimer reclaimer,
             MergeInputs inputs,
             Snapshots snapshots,
-            Sweeper sweeper) {
+            Sweeper sweeper,
+            WriteController controller) {
         this.store = store;
         this.directory = store.directory();
         this.manifestEditor = store.manifestEditor();
@@ -112,6 +115,7 @@ public final class Merger {
         this.errorHandler = store.errorHandler();
         this.counters = store.counters();
         this.sweeper = sweeper;
+        this.controller = controller;
         this.clock = store.clock();
         this.sizing = store.sizing();
         this.space = store.space();
@@ -364,6 +368,7 @@ public final class Merger {
                 encoding,
                 new OutputBudget(space, sound, encoding.growth()),
                 () -> closed,
+                () -> controller.mergeDutyCycle() < 1,
                 moved,
                 logger);
         return new MergeJob(context, sound, segments.list(), sizing.now(), threads);

@@ -139,6 +139,7 @@ public final class GroupCommit {
             NoInline.run(() -> publish(records, segment));
             garbage.accept(keydirUpdater.takeGarbage());
             if (force) {
+                controller.synced();
                 changeSignal.changed();
                 releaseBlobs();
             } else {

@@ -70,6 +70,39 @@ class WriteControllerTest {
         assertEquals(0, controller.totalNanos());
     }
 
+    /** Admits a durable group, and returns whether writers are throttled. */
+    private boolean throttlesDurableGroup(double fullness) {
+        controller.synced();
+        controller.admit(64 << 10, fullness);
+        return controller.engaged();
+    }
+
+    @Test
+    void mergesSpeedUpBeforeDurableWritersAreThrottled() {
+        controller.planned(true);
+        dead(LIMIT);
+        assertFalse(throttlesDurableGroup(0));
+        assertEquals(0.5, controller.mergeDutyCycle());
+        dead(LIMIT + STEP / 2);
+        assertFalse(throttlesDurableGroup(0));
+        assertEquals(0.75, controller.mergeDutyCycle(), 0.02);
+        dead(LIMIT + STEP);
+        assertTrue(throttlesDurableGroup(0));
+        assertEquals(1, controller.mergeDutyCycle());
+    }
+
+    @Test
+    void headroomNeedsDurableWritesAndFreeSpace() {
+        controller.planned(true);
+        dead(LIMIT + STEP / 2);
+        assertTrue(throttlesDurableGroup(0.01));
+        assertFalse(throttlesDurableGroup(0));
+        clock.now += WriteController.DURABLE_TIMEOUT_NANOS;
+        assertEquals(1, controller.mergeDutyCycle());
+        assertEquals(0, append(8), "the headroom shrinks gradually");
+        assertTrue(append(100) > 0);
+    }
+
     @Test
     void writeRateEqualsMergeRateAtHalfOfFullThrottling() {
         controller.planned(true);

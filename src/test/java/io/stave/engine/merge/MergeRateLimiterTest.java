@@ -22,9 +22,11 @@ public class MergeRateLimiterTest {
     private boolean hurry;
     private boolean cancelled;
     private int pauses;
+    private double maxDutyCycle = 1;
 
     private MergeRateLimiter limiter(MergePolicy policy) {
-        return new MergeRateLimiter(policy, latency, clock, () -> hurry, () -> cancelled, () -> pauses++);
+        return new MergeRateLimiter(
+                policy, latency, clock, () -> maxDutyCycle, () -> hurry, () -> cancelled, () -> pauses++);
     }
 
     /** Transfers bytes with the given time per piece and read latency. */
@@ -56,6 +58,13 @@ public class MergeRateLimiterTest {
         assertEquals(100, pauses);
         limiter(MergePolicy.automatic()).during(moved -> moved.accept(0));
         assertEquals(101, pauses);
+    }
+
+    @Test
+    void mergeLeavesWritersTheirShareOfTheTime() throws IOException {
+        maxDutyCycle = 0.5;
+        move(limiter(MergePolicy.automatic()), 1000 * PIECE, MILLI, 500);
+        assertEquals(1, clock.slept / 1e9, 0.05);
     }
 
     @Test
@@ -110,6 +119,7 @@ public class MergeRateLimiterTest {
                 MergePolicy.automatic().bytesPerSecond(1000),
                 latency,
                 cancelling,
+                () -> 1,
                 () -> false,
                 () -> cancelled,
                 () -> {});
