@@ -211,7 +211,7 @@ public final class StoreComponents {
                 writing,
                 load,
                 new TableWriter(writing, snapshots::published, this::syncAndMark),
-                () -> snapshots.published() - sequenceAtOpen + keydirUpdater.moves());
+                () -> snapshots.published() - sequenceAtOpen + keydirUpdater.copies());
         space.cache(imageSaver::evict);
         this.checkpoints = new Checkpoints(
                 directory,

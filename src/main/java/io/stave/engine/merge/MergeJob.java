@@ -234,6 +234,7 @@ final class MergeJob {
         Parallel.forEach(THREAD, IntStream.range(0, copies.size()).boxed().toList(), threads, i -> new LocationUpdater(
                         context, handles)
                 .repoint(copies.get(i), made.get(i)));
+        made.forEach(output -> context.keydirUpdater().repointed(output.records()));
     }
 
     /** Closes outputs that are still open. */

@@ -28,7 +28,7 @@ public final class KeydirUpdater {
     private final LiveBlobs blobs;
     private final Snapshots snapshots;
     private final IntConsumer superseded;
-    private final LongAdder moves = new LongAdder();
+    private final LongAdder copies = new LongAdder();
 
     // Leader only.
     private final Location previous = new Location();
@@ -137,9 +137,14 @@ public final class KeydirUpdater {
         return expired;
     }
 
-    /** The number of keys that merges have repointed. */
-    public long moves() {
-        return moves.sum();
+    /** The number of records in merge outputs. An open must replay them all, even tombstones and stale copies. */
+    public long copies() {
+        return copies.sum();
+    }
+
+    /** Records that the keys of a merge output with this many records have been repointed. */
+    public void repointed(long records) {
+        copies.add(records);
     }
 
     /** Repoints a key to a merge's copy of its record, if the key is still at location {@code at}. Thread-safe. */
@@ -148,7 +153,6 @@ public final class KeydirUpdater {
         boolean moved = keydir.replace(high, low, key, at.segment, at.offset, copy.handle(), offset, length);
         if (moved) {
             copy.addLive(length);
-            moves.increment();
         }
         if (blob && moved) {
             blobs.remove(at.segment, at.offset);
