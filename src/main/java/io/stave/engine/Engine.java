@@ -369,6 +369,12 @@ public final class Engine extends AbstractStoreReader implements Stave, Selectiv
     }
 
     @Override
+    public boolean prepareCheckpoint() {
+        ensureOpen();
+        return components.imageSaver.requestCatchUp();
+    }
+
+    @Override
     public CheckpointReport checkpointCopy(Path path) {
         return takeCheckpoint(path, target -> components.checkpoints.take(target, false));
     }

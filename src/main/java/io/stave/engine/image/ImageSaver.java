@@ -57,6 +57,10 @@ public final class ImageSaver {
     private final AtomicBoolean onDisk;
 
     private final AtomicInteger pauses = new AtomicInteger();
+
+    /** How many more batches to save for {@link #requestCatchUp}. */
+    private final AtomicInteger requestedBatches = new AtomicInteger();
+
     private volatile long changesAtTick = -1;
     private volatile boolean idle;
 
@@ -73,7 +77,7 @@ public final class ImageSaver {
         this.writer = writer;
         this.changes = changes;
         this.onDisk = new AtomicBoolean(load.image().exists());
-        this.worker = store.worker("stave-image", () -> saveDue(false) ? 0 : Worker.UNTIL_WOKEN);
+        this.worker = store.worker("stave-image", () -> saveDue(takeRequest()) ? 0 : Worker.UNTIL_WOKEN);
     }
 
     /** Wakes the worker if it may have work. Called once per second. */
@@ -195,6 +199,23 @@ public final class ImageSaver {
         } finally {
             saving.unlock();
         }
+    }
+
+    /** Has the worker save the tables that are behind, at most once each. Returns whether none are. */
+    public boolean requestCatchUp() {
+        if (!load.isComplete()) {
+            return false;
+        }
+        if (!isBehind()) {
+            return true;
+        }
+        requestedBatches.set(CompactKeydir.stripes() / SavePolicy.BATCH);
+        worker.wake();
+        return false;
+    }
+
+    private boolean takeRequest() {
+        return requestedBatches.getAndUpdate(left -> Math.max(0, left - 1)) > 0;
     }
 
     /** Waits for the keydir, and saves every table that is behind. There must be no concurrent writes. */

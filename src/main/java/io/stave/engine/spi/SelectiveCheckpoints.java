@@ -13,4 +13,11 @@ public interface SelectiveCheckpoints {
      * @param verify selects, by their path in that directory, the segments and hints to read and verify
      */
     void checkpoint(Path directory, Predicate<Path> verify);
+
+    /**
+     * Updates the keydir image in the background, so that the open of a checkpoint has little to replay.
+     *
+     * @return whether it is up to date already; poll until it is
+     */
+    boolean prepareCheckpoint();
 }

@@ -354,6 +354,11 @@ abstract class ReplicaReads {
         longValues.collect();
     }
 
+    /** See {@link SelectiveCheckpoints#prepareCheckpoint}. */
+    public boolean prepareCheckpoint() {
+        return read(() -> ((SelectiveCheckpoints) store()).prepareCheckpoint());
+    }
+
     /** Takes a checkpoint like {@link Stave#checkpoint}, in a dedicated directory. */
     public CheckpointReport checkpoint(Path into) {
         return read(() -> RollingCheckpoint.take(store(), into));

@@ -12,6 +12,7 @@ import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.ReadOnlyStave;
 import io.stave.RecoveryReport;
+import io.stave.SegmentStats;
 import io.stave.Stave;
 import io.stave.StaveReader;
 import io.stave.StoreFullException;
@@ -28,6 +29,7 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.model.SimulatedProcess;
+import io.stave.engine.spi.SelectiveCheckpoints;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
@@ -324,6 +326,26 @@ class KeydirImageTest {
             assertEquals(List.of(TableFile.name(0)), paused.get().join());
             saver.catchUp();
             assertEquals(CompactKeydir.stripes(), KeydirImage.files(disk).size());
+        }
+    }
+
+    @Test
+    void preparingACheckpointCatchesUpOnMergedTombstones() {
+        try (Stave store = Engine.open(disk, OPTIONS, EngineSettings.INLINE.withImageKeys(KEYS / 4))) {
+            fill(store, 1);
+            IntStream.range(0, KEYS / 2).forEach(i -> store.delete(key(i)));
+            store.put(key(0), new byte[1]); // garbage, so that the segment is worth merging
+            store.delete(key(0));
+            long tombstones = store.stats().segments().stream()
+                    .mapToLong(SegmentStats::id)
+                    .max()
+                    .orElseThrow();
+            store.put(key(0), new byte[4096]);
+            StoreInternals.saveImage(store);
+            assertTrue(((SelectiveCheckpoints) store).prepareCheckpoint());
+            assertTrue(store.merge(List.of(tombstones)).tombstonesKept() > KEYS / 4);
+            assertFalse(((SelectiveCheckpoints) store).prepareCheckpoint());
+            assertTrue(((SelectiveCheckpoints) store).prepareCheckpoint(), "the first call has saved every table");
         }
     }
 

@@ -19,6 +19,9 @@ interface ClusterOperations extends ControlClient {
     /** Executes a transaction in a group, and completes when it is committed. */
     CompletableFuture<Outcome> execute(int group, ServiceTransaction transaction);
 
+    /** Gives the replicas of a shard a limited time to shorten the pause of its split. Never fails. */
+    CompletableFuture<?> prepareSplit(int shard, List<PeerId> replicas);
+
     /** A fresh peer id for a replica on a node. */
     PeerId newPeerId(Endpoint node);
 

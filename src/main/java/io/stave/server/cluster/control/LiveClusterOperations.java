@@ -39,6 +39,11 @@ record LiveClusterOperations(Shards shards, ControlPlane control) implements Clu
     }
 
     @Override
+    public CompletableFuture<?> prepareSplit(int shard, List<PeerId> replicas) {
+        return SplitPreparation.run(control, shard, replicas);
+    }
+
+    @Override
     public PeerId newPeerId(Endpoint node) {
         return new PeerId(node, ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE));
     }

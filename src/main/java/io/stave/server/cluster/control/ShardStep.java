@@ -57,7 +57,9 @@ sealed interface ShardStep extends Step {
         public CompletableFuture<?> execute(ClusterOperations cluster) {
             List<String> names =
                     List.of(new Configuration(voters, learners).toString().split(","));
-            return cluster.execute(from, ServiceTransaction.of(new Command.SplitShard(into, slots, names, inherits)))
+            ServiceTransaction split = ServiceTransaction.of(new Command.SplitShard(into, slots, names, inherits));
+            return cluster.prepareSplit(from, voters)
+                    .thenCompose(prepared -> cluster.execute(from, split))
                     .thenAccept(outcome -> {
                         if (!outcome.result().done()) {
                             throw new ServiceException(

@@ -360,6 +360,14 @@ public final class LocalShards implements AutoCloseable {
         control.serve(ReplicaProtocol.ADD, request -> onLeader(request, member -> add(member, request)));
         control.serve(ReplicaProtocol.REMOVE, request -> onLeader(request, member -> member.remove(request.replica())));
         control.serve(ReplicaProtocol.LEAD, request -> submit(() -> handOver(request)));
+        control.serve(
+                ReplicaProtocol.PREPARE_SPLIT,
+                request -> CompletableFuture.supplyAsync(() -> prepareSplit(request.shard()), node.workers()));
+    }
+
+    private Done prepareSplit(int number) {
+        LocalShard shard = number == GroupContext.HOME ? home : open.get(number);
+        return new Done(shard == null || shard.member().replica().prepareCheckpoint());
     }
 
     /** Connects first: without a connection, JRaft would only retry after several seconds. */

@@ -36,6 +36,10 @@ public final class ReplicaProtocol {
     public static final ControlRpc<ReplicaChange, Empty> LEAD =
             new ControlRpc<>("lead", ReplicaChange::decode, Empty::decode);
 
+    /** Asks a replica to get ready for a short split, and whether it is. Releases up to 0.4 reject it. */
+    public static final ControlRpc<ReplicaChange, Done> PREPARE_SPLIT =
+            new ControlRpc<>("prepare-split", ReplicaChange::decode, Done::decode);
+
     private ReplicaProtocol() {}
 
     /**

@@ -260,6 +260,11 @@ final class SimulatedController implements ClusterOperations {
     }
 
     @Override
+    public CompletableFuture<?> prepareSplit(int shard, List<PeerId> replicas) {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
     public PeerId newPeerId(Endpoint at) {
         return simulation.newName(at);
     }

@@ -87,6 +87,11 @@ final class WatchedCluster implements ClusterOperations {
     }
 
     @Override
+    public CompletableFuture<?> prepareSplit(int shard, List<PeerId> replicas) {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
     public PeerId newPeerId(Endpoint at) {
         return cluster.newPeerId(at);
     }
