@@ -19,7 +19,7 @@ public final class Bench {
             ./bench publish PART...           those parts; keeps the other results, unless all of in-memory is repeated
             ./bench publish --works=LIST      repeats some in-memory workloads; also --peers= and --value=
             ./bench run [PART...] [options]   parts or selected workloads, written only to a JSON file
-            ./bench restart [options]         open and close with up to 100 million keys: 12 minutes, 12 GB of disk
+            ./bench restart [options]         open and close with up to 100 million keys: 15 minutes, 16 GB of disk
             ./bench compression DIRECTORY     disk use and gets with zstd; reads "apt-cache dumpavail" from standard input
             ./bench server [TURNS]            the server against Redis, which must be installed: ten minutes
             ./bench cluster [TURNS]           a three-node cluster against etcd; needs etcd and h2load: ten minutes
