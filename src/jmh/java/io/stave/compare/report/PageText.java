@@ -189,7 +189,8 @@ final class PageText {
                                 + " a checksum on a get. Stave appends, and merges (compacts) the garbage later, which costs disk"
                                 + " space, writes and CPU time. Its overhead per record matters most for small values.")
                 + paragraph(
-                        "In the separate measurements, RocksDB compresses better and opens sooner after a clean close.");
+                        "In the separate measurements, LMDB has faster [ordered reads](performance/DECISIONS.md#ordered-reads),"
+                                + " and RocksDB compresses better and opens sooner after a clean close.");
     }
 
     static String limits() {
