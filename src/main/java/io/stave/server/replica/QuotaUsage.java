@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * which locks this object.
  *
  * <p>An open adopts the stored usage, which may include keys that have expired or moved to another shard. Until the
- * next count, a write is rejected only if it exceeds the quota without those bytes.
+ * next count, a write whose fate depends on those bytes is rejected as {@link Reason#BUSY}, and triggers that count.
  */
 final class QuotaUsage {
 
@@ -50,8 +50,7 @@ final class QuotaUsage {
         /** Bytes of uploads that are on disk but not yet committed. */
         private final AtomicLong arriving = new AtomicLong();
 
-        /** An upper bound on the adopted bytes that a count at the open would not have found. */
-        private volatile long doubtful;
+        private volatile Surplus surplus = Surplus.NONE;
 
         Counter(Namespace namespace, long limit) {
             this.namespace = namespace;
@@ -66,6 +65,29 @@ final class QuotaUsage {
         }
     }
 
+    /**
+     * The adopted bytes that a count at the open would not have found.
+     *
+     * @param credited those that writes may use already
+     * @param max an upper bound
+     */
+    private record Surplus(long credited, long max) {
+        static final Surplus NONE = new Surplus(0, 0);
+
+        /**
+         * After a split, each shard is credited in proportion to the slots that it lacks. That divides the parent's
+         * free room among the shards, although with hash tags any of them may hold all the keys.
+         */
+        static Surplus of(UsageTally stored, Slots counted, Slots own, long now) {
+            if (own.equals(counted)) {
+                return new Surplus(stored.surelyExpired(now), stored.mayHaveExpired(now));
+            }
+            double share = Math.min(1, (double) own.count() / counted.count());
+            long kept = (long) Math.ceil((stored.bytes() - stored.surelyExpired(now)) * share);
+            return new Surplus(stored.bytes() - kept, stored.bytes());
+        }
+    }
+
     /** A replicated upload in progress: its bytes so far, and when the last chunk arrived. */
     private record PendingChunks(NamespacedKey key, long bytes, long last) {}
 
@@ -73,7 +95,7 @@ final class QuotaUsage {
     private static final long MAX_RECOUNT_INTERVAL_NANOS = 600 * SECOND;
     private static final long UPLOAD_TIMEOUT_NANOS = 600 * SECOND;
 
-    /** After a split, usage up to this size is counted during the open; clients must not wait for more. */
+    /** Uncertain usage up to this size is counted during the open; clients must not wait for more. */
     static final long QUICK_COUNT_BYTES = 4L << 20;
 
     private final List<Counter> counters;
@@ -133,7 +155,7 @@ final class QuotaUsage {
         for (Counter counter : counters) {
             Counter same = new Counter(counter.namespace, counter.limit);
             same.used = counter.used;
-            same.doubtful = counter.doubtful;
+            same.surplus = counter.surplus;
             copy.counters.add(same);
         }
         return copy;
@@ -159,23 +181,27 @@ final class QuotaUsage {
     private void requireRoom(Counter counter, long change, long arriving) {
         double share = (double) ownSlots.count() / Slots.COUNT;
         long limit = (long) (counter.limit * share);
-        long doubtful = counter.doubtful; // read first, since a count clears it last
+        Surplus surplus = counter.surplus; // read first, since a count clears it last
         long used = counter.used.bytes();
-        if (change <= 0 || used + arriving + change <= limit) {
+        if (change <= 0 || Math.max(0, used - surplus.credited) + arriving + change <= limit) {
             return;
         }
         limitReached.set(true);
-        long certain = Math.max(0, used - doubtful);
-        if (certain + arriving + change > limit) {
+        long certain = Math.max(0, used - surplus.max);
+        if (certain + arriving + change <= limit) {
             throw new ServiceException(
-                    Reason.QUOTA_EXCEEDED,
-                    "the namespace " + counter.namespace + " is limited to " + limit + " bytes"
-                            + (limit < counter.limit ? " in this shard" : "") + ", has "
-                            + (doubtful > 0 ? "at least " : "") + certain
-                            + (arriving == 0 ? "" : " and " + arriving + " that are being uploaded")
-                            + ", and this needs "
-                            + change + " more; delete something first");
+                    Reason.BUSY,
+                    "the namespace " + counter.namespace
+                            + " is near its quota and is being recounted; nothing was written, try again soon");
         }
+        throw new ServiceException(
+                Reason.QUOTA_EXCEEDED,
+                "the namespace " + counter.namespace + " is limited to " + limit + " bytes"
+                        + (limit < counter.limit ? " in this shard" : "") + ", has "
+                        + (surplus.max > surplus.credited ? "at least " : "") + certain
+                        + (arriving == 0 ? "" : " and " + arriving + " that are being uploaded")
+                        + ", and this needs "
+                        + change + " more; delete something first");
     }
 
     /**
@@ -317,22 +343,22 @@ final class QuotaUsage {
         generation++;
         if (stored == null
                 || !counters.stream().allMatch(counter -> stored.tallies().containsKey(counter.namespace))
-                || (!stored.slots().equals(slots)
-                        && (stored.slots().count() == 0 || stored.totalBytes() <= QUICK_COUNT_BYTES))) {
+                || (!stored.slots().equals(slots) && stored.slots().count() == 0)) {
             count(store, slots);
             return;
         }
         ownSlots = slots;
         countedSlots = stored.slots();
-        try (Snapshot now = store.snapshot()) {
+        try (Snapshot snapshot = store.snapshot()) {
+            long now = snapshot.time().toEpochMilli();
             for (Counter counter : counters) {
-                UsageTally used = stored.tallies().getOrDefault(counter.namespace, UsageTally.EMPTY);
-                counter.used = used;
-                // With hash tags, any part of the parent's keys may be in the other shards.
-                counter.doubtful = slots.equals(countedSlots)
-                        ? used.mayHaveExpired(now.time().toEpochMilli())
-                        : used.bytes();
+                counter.used = stored.tallies().getOrDefault(counter.namespace, UsageTally.EMPTY);
+                counter.surplus = Surplus.of(counter.used, countedSlots, slots, now);
             }
+        }
+        if (stored.totalBytes() <= QUICK_COUNT_BYTES
+                && counters.stream().anyMatch(counter -> counter.surplus.max > counter.surplus.credited)) {
+            count(store, slots);
         }
     }
 
@@ -367,7 +393,7 @@ final class QuotaUsage {
                     Counter counter = counters.get(i);
                     counter.used = found.get(i).plus(Objects.requireNonNull(counter.uncounted));
                     counter.uncounted = null;
-                    counter.doubtful = 0;
+                    counter.surplus = Surplus.NONE;
                 }
                 ownSlots = slots;
                 countedSlots = slots;

@@ -277,7 +277,8 @@ public final class Replica extends AbstractReplica {
             Outcome unused =
                     new LocalApplyBatch(store, usage.copy(), time(), 0).apply(transaction.at(state.times(time())));
         } catch (ServiceException | StaveException e) {
-            if (e instanceof ServiceException known && known.reason() == Reason.QUOTA_EXCEEDED) {
+            if (e instanceof ServiceException known
+                    && (known.reason() == Reason.QUOTA_EXCEEDED || known.reason() == Reason.BUSY)) {
                 return known;
             }
         }

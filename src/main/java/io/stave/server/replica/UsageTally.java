@@ -45,6 +45,11 @@ final class UsageTally {
         return bytes;
     }
 
+    /** {@return a lower bound on the bytes that have expired at a time} */
+    long surelyExpired(long now) {
+        return Arrays.stream(buckets).limit(bucket(now)).sum();
+    }
+
     /** {@return an upper bound on the bytes that have expired at a time} */
     long mayHaveExpired(long now) {
         return now < earliest

@@ -3,6 +3,7 @@ package io.stave.server.replica;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -26,6 +27,7 @@ import io.stave.server.service.KeyValueService.Upload;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
+import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
@@ -44,6 +46,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -175,31 +178,70 @@ class DerivedStateTest {
     }
 
     private static void assertRoom(AbstractReplica replica, long bytes) {
+        assertRoom(replica, bytes, bytes);
+    }
+
+    /** Writes above {@code accepted} bytes must be retried, and those above {@code possible} exceed the quota. */
+    private static void assertRoom(AbstractReplica replica, long accepted, long possible) {
         QuotaUsage dryRun = replica.usage.copy();
-        dryRun.requireRoom(key(0), null, bytes - KEY_BYTES);
-        assertThrows(ServiceException.class, () -> dryRun.requireRoom(key(0), null, bytes - KEY_BYTES + 1));
+        LongFunction<Reason> refusal =
+                bytes -> assertThrows(ServiceException.class, () -> dryRun.requireRoom(key(0), null, bytes - KEY_BYTES))
+                        .reason();
+        dryRun.requireRoom(key(0), null, accepted - KEY_BYTES);
+        if (possible > accepted) {
+            assertEquals(Reason.BUSY, refusal.apply(accepted + 1));
+            assertEquals(Reason.BUSY, refusal.apply(possible));
+        }
+        assertEquals(Reason.QUOTA_EXCEEDED, refusal.apply(possible + 1));
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void keysThatExpiredBeforeAStartDoNotCount(boolean clustered) {
+    void writesThatDependOnKeysExpiredBeforeAStartAwaitARecount(boolean clustered) {
         Supplier<AbstractReplica> start = () -> clustered ? replica("a", QUOTA) : standalone("a", QUOTA);
+        int large = (int) QuotaUsage.QUICK_COUNT_BYTES;
+        long free = QUOTA.get(SHOP) - large;
         now = 1L << 40;
         runAndClose(start.get(), expiring(1, now + 9_000), expiring(2, now + 9_000), expiring(3, now + 60_000));
-        runAndClose(start.get(), put(2, 100), expiring(4, now + 15_000));
+        runAndClose(start.get(), put(2, large), expiring(4, now + 15_000), expiring(6, now + 3_000));
         now += 10_000;
         runAndClose(start.get(), new Delete(key(5))); // advances the log time
         try (AbstractReplica replica = start.get()) {
             replica.recount();
-            assertRoom(replica, QUOTA.get(SHOP) - 110); // Key 4 shares a bucket with key 1.
+            assertRoom(replica, free - 30, free - 10); // Key 4 shares a bucket with key 1.
             assertEquals(0, valuesRead);
             replica.recount();
-            assertRoom(replica, QUOTA.get(SHOP) - 120);
+            assertRoom(replica, free - 20);
             now += 10_000;
             run(replica, new Delete(key(5)));
         }
         try (AbstractReplica replica = start.get()) {
-            assertRoom(replica, QUOTA.get(SHOP) - 110);
+            assertRoom(replica, free - 10);
+            assertEquals(0, valuesRead);
+        }
+    }
+
+    @Test
+    void leaderDoesNotProposeAWriteThatAwaitsARecount() {
+        int large = (int) QuotaUsage.QUICK_COUNT_BYTES;
+        Map<Namespace, Long> full = Map.of(SHOP, large + 20L);
+        runAndClose(replica("a", full), put(1, large), expiring(2, now + 9_000), expiring(3, now + 15_000));
+        now += 10_000;
+        runAndClose(replica("a", full), new Delete(key(5)));
+        try (Replica replica = replica("a", full)) {
+            var write = new ServiceTransaction(List.of(put(4, 10)), List.of(), false, null);
+            assertEquals(Reason.BUSY, replica.checkQuota(write).reason());
+            replica.recount();
+            assertNull(replica.checkQuota(write));
+        }
+    }
+
+    @Test
+    void smallUsageIsCountedAtAStartIfKeysMayHaveExpired() {
+        runAndClose(standalone("a", QUOTA), expiring(1, now + 9_000), expiring(2, now + 15_000));
+        now += 10_000;
+        try (LocalReplica server = standalone("a", QUOTA)) {
+            assertRoom(server, QUOTA.get(SHOP) - 10);
         }
     }
 
@@ -246,7 +288,7 @@ class DerivedStateTest {
     }
 
     @Test
-    void largeChildShardIsNotChargedForItsParentsKeysUntilItHasCountedItsOwn() {
+    void largeChildShardGetsItsShareOfTheFreeRoomUntilItHasCountedItsKeys() {
         int keys = (int) (QuotaUsage.QUICK_COUNT_BYTES >> 20) + 1;
         Slots half = new Slots(0, Slots.COUNT / 2);
         long moved = IntStream.range(0, keys).filter(i -> half.has(key(i))).count();
@@ -261,7 +303,7 @@ class DerivedStateTest {
         ReplicaState.inherit(directory.resolve("a"), child);
         try (Replica replica = replica("a", QUOTA)) {
             assertEquals(0, valuesRead);
-            assertRoom(replica, QUOTA.get(SHOP) / 2);
+            assertRoom(replica, (QUOTA.get(SHOP) - (keys << 20)) / 2, QUOTA.get(SHOP) / 2);
             replica.recount();
             assertRoom(replica, QUOTA.get(SHOP) / 2 - (moved << 20));
             assertEquals(moved, replica.count(half, SHOP));
