@@ -25,7 +25,7 @@ final class MergeOutput implements Closeable {
      */
     static final int BYTES_PER_SYNC = 16 << 20;
 
-    /** Delays a durable write by about 2 ms, but is too slow for a merge that has fallen behind. */
+    /** Shortens the delays of durable writes, at the cost of more fsyncs. */
     private static final int BYTES_PER_YIELDING_SYNC = 1 << 20;
 
     private final DiskSpace space;

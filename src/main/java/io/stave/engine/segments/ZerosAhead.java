@@ -22,6 +22,12 @@ final class ZerosAhead {
     /** The fill size when small appends are being synced, capped at an eighth of the segment. */
     private static final int SYNCED_FILL_SIZE = 256 * 1024;
 
+    /** In long segments the fill grows to this size, since the fsync after each fill must also write metadata. */
+    private static final int MAX_SYNCED_FILL_SIZE = 1 << 20;
+
+    /** Above {@link #SYNCED_FILL_SIZE}, a fill is at most 1/N of the segment. */
+    private static final int LARGE_FILL_DIVISOR = 64;
+
     /** Appends count as small and synced if there were recently at least this many fsyncs per fill size. */
     private static final int MIN_SYNCS_PER_FILL = 4;
 
@@ -165,7 +171,9 @@ final class ZerosAhead {
         if (needed <= end) {
             decidedUntil = end; // already zeroed in the background
         } else if (forced) {
-            write(needed, length <= MAX_SMALL_APPEND ? nextMultiple(needed, toForce) : needed + toForce, limit);
+            long fill = Math.max(
+                    toForce, Math.min(MAX_SYNCED_FILL_SIZE, Long.highestOneBit(capacity / LARGE_FILL_DIVISOR)));
+            write(needed, length <= MAX_SMALL_APPEND ? nextMultiple(needed, fill) : needed + fill, limit);
         } else if (inBlocks && needed > block) {
             write(block, nextMultiple(needed, PageCache.BLOCK), limit);
         } else if (length <= MAX_SMALL_APPEND) {

@@ -6,8 +6,9 @@ import io.stave.engine.common.NanoClock;
  * Adaptive group commit delay. Holds back the next group until the writers woken by the last fsync have joined it, so
  * that one fsync serves them all. Without it, writers would split into two groups that alternate.
  *
- * <p>The delay is at most half the fsync latency. If too few writers return, it is skipped with exponential backoff. It
- * never applies to a single writer, to asynchronous writes, or after a group that was not synced. PostgreSQL's
+ * <p>The delay is at most half the latency of an uncontended fsync. If too few writers return in that time, it is
+ * skipped with exponential backoff. Two groups are then faster, because one is woken during the other's fsync. It never
+ * applies to a single writer, to asynchronous writes, or after a group that was not synced. PostgreSQL's
  * {@code commit_delay} and {@code commit_siblings} are the hand-tuned equivalent.
  */
 final class CommitDelay {
@@ -15,8 +16,10 @@ final class CommitDelay {
     /** Upper bound on the delay, regardless of fsync latency. */
     private static final long MAX_DELAY_NANOS = 1_000_000;
 
-    /** Each sample moves the average fsync latency by 1/N of the difference. */
-    private static final int SMOOTHING = 8;
+    // A sample moves the estimated fsync latency by 1/N of the difference. It rises slowly, because the delay cannot
+    // save the time that an fsync waits behind other I/O.
+    private static final int FALL_DIVISOR = 2;
+    private static final int RISE_DIVISOR = 32;
 
     /** The maximum number of consecutive groups for which the delay is skipped. */
     private static final int MAX_BACKOFF = 64;
@@ -55,7 +58,8 @@ final class CommitDelay {
     /** Records the fsync latency of the last group, or 0 if it was not synced. Leader only. */
     void forced(long nanos) {
         long counted = Math.min(nanos, 2 * MAX_DELAY_NANOS);
-        forceNanos = nanos == 0 || forceNanos == 0 ? counted : forceNanos + (counted - forceNanos) / SMOOTHING;
+        int divisor = counted < forceNanos ? FALL_DIVISOR : RISE_DIVISOR;
+        forceNanos = nanos == 0 || forceNanos == 0 ? counted : forceNanos + (counted - forceNanos) / divisor;
     }
 
     /** Waits for the expected writers, unless backing off. Called by the leader before it takes a group. */
@@ -70,10 +74,14 @@ final class CommitDelay {
         }
         long longest = Math.min(forceNanos / 2, MAX_DELAY_NANOS);
         long start = clock.nanos();
-        while (present < expected && clock.nanos() - start < longest) {
+        long waited = 0;
+        while (present < expected && waited < longest) {
             pause.run();
+            waited = clock.nanos() - start;
         }
-        boolean worthIt = 2 * (expected - present) <= missing;
+        // A pause may last until all woken writers have run, so only the share that came back in time counts.
+        long returned = missing - Math.max(0, expected - present);
+        boolean worthIt = 3 * returned * longest >= 2 * missing * Math.max(waited, longest);
         backoff = worthIt ? 0 : Math.min(MAX_BACKOFF, 2 * backoff + 1);
         skipsLeft = backoff;
     }

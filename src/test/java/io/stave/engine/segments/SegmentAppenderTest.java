@@ -156,6 +156,22 @@ class SegmentAppenderTest {
         assertArrayEquals(expected, seen);
     }
 
+    @Test
+    void syncedAppendsToALongSegmentAreZeroFilledAMebibyteAtATime() throws IOException {
+        appender = appender(64 << 20);
+        List<Long> ends = new ArrayList<>();
+        directory.rule((act, name, position, count) -> {
+            if (act == FileOp.WRITE && count > 20_000 && position >= 1 << 20) {
+                ends.add(position + count);
+            }
+        });
+        while (appender.position() < 7 << 19) {
+            append(filled(20_000));
+            assertTrue(appender.force());
+        }
+        assertEquals(List.of(2L << 20, 3L << 20, 4L << 20), ends);
+    }
+
     /** One zero fill covers many small appends. */
     @Test
     void smallUnsyncedAppendsTriggerZeroFill() throws IOException {

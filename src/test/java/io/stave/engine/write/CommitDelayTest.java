@@ -18,6 +18,7 @@ class CommitDelayTest {
     private long now;
     private int pauses;
     private int coming;
+    private int comingPerPause = 1;
 
     private final NanoClock clock = new NanoClock() {
         @Override
@@ -35,8 +36,8 @@ class CommitDelayTest {
 
     private void pause() {
         pauses++;
-        now += PAUSE;
-        if (coming > 0) {
+        now += PAUSE * comingPerPause;
+        for (int i = 0; i < comingPerPause && coming > 0; i++) {
             coming--;
             commitDelay.joined();
         }
@@ -115,6 +116,29 @@ class CommitDelayTest {
             waits += pausesOfNextGroup() > 0 ? 1 : 0;
         }
         assertTrue(waits >= 15 && waits <= 25, waits + " waits");
+    }
+
+    @Test
+    void commitDelayBacksOffIfWritersTakeAsLongAsAnFsyncToRejoin() {
+        int writers = (int) (FORCE / PAUSE);
+        comingPerPause = writers;
+        int waits = 0;
+        for (int i = 0; i < 1_000; i++) {
+            groupEnds(writers);
+            coming = writers;
+            waits += pausesOfNextGroup();
+            commitDelay.left(writers - coming);
+        }
+        assertTrue(waits >= 15 && waits <= 25, waits + " waits");
+    }
+
+    @Test
+    void occasionalSlowFsyncsHardlyLengthenTheCommitDelay() {
+        for (int i = 0; i < 100; i++) {
+            commitDelay.forced(i % 4 == 3 ? 10 * FORCE : FORCE);
+        }
+        groupEnds(5);
+        assertEquals(FORCE / 2.0 / PAUSE, pausesOfNextGroup(), FORCE / 10.0 / PAUSE);
     }
 
     @Test
