@@ -206,8 +206,14 @@ public final class ImageSaver {
         if (!load.isComplete()) {
             return false;
         }
-        if (!isBehind()) {
-            return true;
+        if (saving.tryLock()) { // waiting for the lock would end the running batch
+            try {
+                if (!isBehind()) {
+                    return true;
+                }
+            } finally {
+                saving.unlock();
+            }
         }
         requestedBatches.set(CompactKeydir.stripes() / SavePolicy.BATCH);
         worker.wake();

@@ -26,7 +26,7 @@ final class SavePolicy {
     /** A cycle has 1/N as many changes as there are keys, which saves about 240 bytes per change. */
     private static final int CYCLE_DIVISOR = 8;
 
-    /** This many changes are replayed in about a second, so a smaller store gains nothing from a shorter cycle. */
+    /** This many changes are replayed in a few seconds, so a shorter cycle is not worth its writes. */
     private static final long MIN_CYCLE = 8 << 20;
 
     /** A table is behind at a lag of 1/N of the keys. */

@@ -44,6 +44,8 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -326,6 +328,24 @@ class KeydirImageTest {
             assertEquals(List.of(TableFile.name(0)), paused.get().join());
             saver.catchUp();
             assertEquals(CompactKeydir.stripes(), KeydirImage.files(disk).size());
+        }
+    }
+
+    @Test
+    void preparingACheckpointDoesNotWaitForARunningBatch() {
+        GateDirectory gate = new GateDirectory(disk);
+        try (Stave store = Engine.open(gate, OPTIONS, EngineSettings.DEFAULT.withImageKeys(KEYS))) {
+            AtomicReference<Boolean> prepared = new AtomicReference<>();
+            gate.rule((operation, name, position, length) -> {
+                if (name.startsWith(TableFile.name(0)) && prepared.compareAndSet(null, true)) {
+                    prepared.set(CompletableFuture.supplyAsync(((SelectiveCheckpoints) store)::prepareCheckpoint)
+                            .orTimeout(30, TimeUnit.SECONDS)
+                            .join());
+                }
+            });
+            fill(store, 1);
+            StoreInternals.imageSaver(store).catchUp();
+            assertFalse(prepared.get());
         }
     }
 
