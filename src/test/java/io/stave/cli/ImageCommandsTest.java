@@ -134,7 +134,7 @@ class ImageCommandsTest {
             StoreInternals.saveImage(open);
         }
         flip(store.resolve(HintFile.name(1)), 100);
-        assertContains(HintFile.name(1), run(3, "info", "--quick", store));
+        assertContains(HintFile.name(1) + " at offset 64", run(3, "info", "--quick", store));
         assertContains(HintFile.name(1), run(3, "verify", store));
         run(0, "hint", "rebuild", store);
         assertContains("256 of 256", run(0, "verify", store));

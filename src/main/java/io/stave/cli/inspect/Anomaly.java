@@ -1,7 +1,6 @@
 package io.stave.cli.inspect;
 
 import io.stave.CorruptionException;
-import io.stave.RecoveryReport;
 import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.KeySpaces;
 import io.stave.cli.terminal.ExitCode;
@@ -160,13 +159,6 @@ public record Anomaly(
         String recovery = "none: the hint's checksums are valid, so it is trusted";
         String advice = "run '" + rebuildCommand(files, diff.segment().id()) + "', and report this as a bug";
         return hint(files.hint(), 0, expected, first.hint() + others, recovery, advice);
-    }
-
-    /** A hint that recovery rejected. */
-    static Anomaly rejected(RecoveryReport.RejectedHint hint) {
-        String advice =
-                "run 'stave hint verify STORE' to locate the damage, and 'stave hint rebuild STORE' to repair it";
-        return hint(hint.fileName(), 0, "a valid hint", hint.reason(), RECOVERY_SCANS_SEGMENT, advice);
     }
 
     /** Unusable tables of the keydir image, given the reason for each by file name. */

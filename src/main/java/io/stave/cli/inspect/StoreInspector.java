@@ -33,9 +33,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Collects a store's {@link StoreFindings} without locking or modifying it. */
@@ -110,11 +112,7 @@ public final class StoreInspector {
             long expired = entries == null ? 0 : entries.expiredBytes.getOrDefault(segment.id(), 0L);
             segments.add(segment(segment, expired, view));
         }
-        if (recovery.report().keydirRestored()) {
-            verifyHints(view);
-        } else {
-            rejected(recovery.report());
-        }
+        verifyHints(view, recovery.report());
         ImageFindings image = ImageFindings.find(view.directory(), anomalies);
         return new StoreFindings(
                 store.toString(),
@@ -281,27 +279,26 @@ public final class StoreInspector {
         }
     }
 
-    /** An open from the keydir image skips most hints, so it cannot report their damage. */
-    private void verifyHints(StoreView view) throws IOException {
+    /** Locates the damage in the hints that the open rejected, or in all if the keydir image let it skip most. */
+    private void verifyHints(StoreView view, RecoveryReport report) throws IOException {
+        Set<String> rejected = report.hintsRejected().stream()
+                .map(RecoveryReport.RejectedHint::fileName)
+                .collect(Collectors.toSet());
         KeyHash hash = view.manifest().secret().hash();
         for (ListedSegment segment : view.manifest().segments()) {
             String name = HintFile.name(segment.id());
             try {
-                if (segment.isSealed() && view.directory().exists(name)) {
+                if (segment.isSealed()
+                        && (report.keydirRestored() || rejected.contains(name))
+                        && view.directory().exists(name)) {
                     SegmentHint.verify(view.directory(), segment, hash);
                 }
             } catch (BadHintException e) {
                 if (view.isStillListed(segment.id())) {
-                    anomalies.add(
-                            Anomaly.rejected(new RecoveryReport.RejectedHint(name, String.valueOf(e.getMessage()))));
+                    anomalies.add(Anomaly.hint(
+                            new SegmentFiles(view.directory(), segment), e, Anomaly.RECOVERY_SCANS_SEGMENT));
                 }
             }
-        }
-    }
-
-    private void rejected(RecoveryReport report) {
-        for (RecoveryReport.RejectedHint hint : report.hintsRejected()) {
-            anomalies.add(Anomaly.rejected(hint));
         }
     }
 
