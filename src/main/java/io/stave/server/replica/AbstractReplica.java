@@ -130,7 +130,7 @@ public abstract class AbstractReplica extends ReplicaReads implements AutoClosea
 
     /** Releases the quota of expired keys. Call once per second; it may take a while. */
     public void recount() {
-        usage.recount(store(), slots());
+        usage.recount(store());
     }
 
     @Override

@@ -30,12 +30,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the bytes of keys and values in namespaces with a storage quota. Expired keys are only noticed by a periodic
- * recount. Except for {@link #recount}, {@link #requireRoom} and {@link #arrive}, it is used by the writing thread,
- * which locks this object.
+ * Tracks the bytes of keys and values in namespaces with a storage quota. Expired keys stop counting when their bucket
+ * of the {@link UsageTally} has passed, or at a recount. Except for {@link #recount}, {@link #requireRoom} and
+ * {@link #arrive}, it is used by the writing thread, which locks this object.
  *
- * <p>An open adopts the stored usage, which may include keys that have expired or moved to another shard. Until the
- * next count, a write whose fate depends on those bytes is rejected as {@link Reason#BUSY}, and triggers that count.
+ * <p>After an open or a split, the usage may include keys that have expired or moved to another shard. Until the next
+ * count, a write whose fate depends on those bytes is rejected as {@link Reason#BUSY}, and triggers that count.
  */
 final class QuotaUsage {
 
@@ -52,6 +52,9 @@ final class QuotaUsage {
 
         private volatile Surplus surplus = Surplus.NONE;
 
+        /** The time of the latest write, in the unit of expiries. */
+        private volatile long time;
+
         Counter(Namespace namespace, long limit) {
             this.namespace = namespace;
             this.limit = limit;
@@ -66,7 +69,7 @@ final class QuotaUsage {
     }
 
     /**
-     * The adopted bytes that a count at the open would not have found.
+     * The bytes that a count right after an open or a split would not have found.
      *
      * @param credited those that writes may use already
      * @param max an upper bound
@@ -75,16 +78,12 @@ final class QuotaUsage {
         static final Surplus NONE = new Surplus(0, 0);
 
         /**
-         * After a split, each shard is credited in proportion to the slots that it lacks. That divides the parent's
-         * free room among the shards, although with hash tags any of them may hold all the keys.
+         * Credits a shard in proportion to the slots that it lacks. That divides the parent's free room among the
+         * shards, although with hash tags any of them may hold all the keys.
          */
-        static Surplus of(UsageTally stored, Slots counted, Slots own, long now) {
-            if (own.equals(counted)) {
-                return new Surplus(stored.surelyExpired(now), stored.mayHaveExpired(now));
-            }
-            double share = Math.min(1, (double) own.count() / counted.count());
-            long kept = (long) Math.ceil((stored.bytes() - stored.surelyExpired(now)) * share);
-            return new Surplus(stored.bytes() - kept, stored.bytes());
+        Surplus split(long used, Slots from, Slots to) {
+            double share = Math.min(1, (double) to.count() / from.count());
+            return new Surplus(used - (long) Math.ceil(Math.max(0, used - credited) * share), used);
         }
     }
 
@@ -105,6 +104,9 @@ final class QuotaUsage {
 
     /** The slots that the counters cover. */
     private volatile Slots countedSlots = Slots.ALL;
+
+    /** Whether all slots have moved to a child, which inherits the usage as it is. */
+    private volatile boolean retired;
 
     /** Changes whenever the counters are replaced, which outdates a running count. Guarded by this. */
     private long generation;
@@ -156,6 +158,7 @@ final class QuotaUsage {
             Counter same = new Counter(counter.namespace, counter.limit);
             same.used = counter.used;
             same.surplus = counter.surplus;
+            same.time = counter.time;
             copy.counters.add(same);
         }
         return copy;
@@ -182,12 +185,16 @@ final class QuotaUsage {
         double share = (double) ownSlots.count() / Slots.COUNT;
         long limit = (long) (counter.limit * share);
         Surplus surplus = counter.surplus; // read first, since a count clears it last
-        long used = counter.used.bytes();
-        if (change <= 0 || Math.max(0, used - surplus.credited) + arriving + change <= limit) {
+        UsageTally used = counter.used;
+        if (change <= 0 || used.bytes() + arriving + change <= limit) {
+            return;
+        }
+        long charged = Math.max(0, used.bytes() - Math.max(surplus.credited, used.surelyExpired(counter.time)));
+        if (charged + arriving + change <= limit) {
             return;
         }
         limitReached.set(true);
-        long certain = Math.max(0, used - surplus.max);
+        long certain = Math.min(charged, Math.max(0, used.bytes() - surplus.max));
         if (certain + arriving + change <= limit) {
             throw new ServiceException(
                     Reason.BUSY,
@@ -198,7 +205,7 @@ final class QuotaUsage {
                 Reason.QUOTA_EXCEEDED,
                 "the namespace " + counter.namespace + " is limited to " + limit + " bytes"
                         + (limit < counter.limit ? " in this shard" : "") + ", has "
-                        + (surplus.max > surplus.credited ? "at least " : "") + certain
+                        + (certain < charged ? "at least " : "") + certain
                         + (arriving == 0 ? "" : " and " + arriving + " that are being uploaded")
                         + ", and this needs "
                         + change + " more; delete something first");
@@ -264,7 +271,9 @@ final class QuotaUsage {
 
     /** Records in a write how it changes its namespace's usage. */
     void measure(Write write, KeyState state) {
-        if (of(write.key) != null) {
+        Counter counter = of(write.key);
+        if (counter != null) {
+            counter.time = write.time;
             Value old = state.get(write.key);
             write.charge =
                     new Charge(bytes(write.key, old), expiry(old), bytes(write.key, write.value), expiry(write.value));
@@ -318,18 +327,18 @@ final class QuotaUsage {
      * Recounts to account for expired keys: every ten minutes, after a split, and soon after a quota is reached, since
      * a cache would otherwise stay full of expired entries. Runs at most a tenth of the time. Call once per second.
      */
-    void recount(Stave store, Slots slots) {
+    void recount(Stave store) {
         if (!isLimited() || !counting.compareAndSet(false, true)) {
             return;
         }
         try {
             long began = System.nanoTime();
             expireUploads(began);
-            boolean due = !slots.equals(countedSlots)
+            boolean due = !ownSlots.equals(countedSlots)
                     || (began - next >= 0
                             && (limitReached.getAndSet(false) || began - counted > MAX_RECOUNT_INTERVAL_NANOS));
-            if (due && slots.count() > 0) { // A parent without slots keeps its usage for the child to inherit.
-                count(store, slots);
+            if (due && !retired) {
+                count(store);
                 counted = System.nanoTime();
                 next = counted + 9 * (counted - began);
             }
@@ -341,24 +350,40 @@ final class QuotaUsage {
     /** Adopts the usage found in a store that was just opened, or counts it if a quota is not covered. */
     synchronized void load(Stave store, Slots slots, @Nullable StoredUsage stored) {
         generation++;
+        retired = false;
+        ownSlots = slots;
         if (stored == null
                 || !counters.stream().allMatch(counter -> stored.tallies().containsKey(counter.namespace))
                 || (!stored.slots().equals(slots) && stored.slots().count() == 0)) {
-            count(store, slots);
+            count(store);
             return;
         }
-        ownSlots = slots;
+        ownSlots = stored.slots();
         countedSlots = stored.slots();
         try (Snapshot snapshot = store.snapshot()) {
             long now = snapshot.time().toEpochMilli();
             for (Counter counter : counters) {
-                counter.used = stored.tallies().getOrDefault(counter.namespace, UsageTally.EMPTY);
-                counter.surplus = Surplus.of(counter.used, countedSlots, slots, now);
+                UsageTally used = stored.tallies().getOrDefault(counter.namespace, UsageTally.EMPTY);
+                counter.used = used;
+                counter.time = now;
+                counter.surplus = new Surplus(used.surelyExpired(now), used.mayHaveExpired(now));
             }
         }
-        if (stored.totalBytes() <= QUICK_COUNT_BYTES
+        restrictTo(slots);
+        if (!retired
+                && stored.totalBytes() <= QUICK_COUNT_BYTES
                 && counters.stream().anyMatch(counter -> counter.surplus.max > counter.surplus.credited)) {
-            count(store, slots);
+            count(store);
+        }
+    }
+
+    /** Scales the quotas to the slots that this shard has, if a split has changed them. */
+    synchronized void restrictTo(Slots slots) {
+        retired = slots.count() == 0;
+        if (!retired && !slots.equals(ownSlots)) {
+            generation++;
+            counters.forEach(counter -> counter.surplus = counter.surplus.split(counter.used.bytes(), ownSlots, slots));
+            ownSlots = slots;
         }
     }
 
@@ -371,13 +396,15 @@ final class QuotaUsage {
         return new StoredUsage(countedSlots, tallies);
     }
 
-    /** Recounts the keys in these slots without blocking writes, and scales the quotas to the slots' share. */
-    void count(Stave store, Slots slots) {
+    /** Recounts this shard's keys without blocking writes. */
+    void count(Stave store) {
         long started;
+        Slots slots;
         Snapshot snapshot;
         synchronized (this) {
             snapshot = store.snapshot();
             started = ++generation;
+            slots = ownSlots;
             UsageTally none = UsageTally.startingAt(snapshot.time().toEpochMilli());
             counters.forEach(counter -> counter.uncounted = none);
         }
@@ -395,7 +422,6 @@ final class QuotaUsage {
                     counter.uncounted = null;
                     counter.surplus = Surplus.NONE;
                 }
-                ownSlots = slots;
                 countedSlots = slots;
             }
         }

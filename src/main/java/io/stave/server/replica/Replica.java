@@ -240,7 +240,7 @@ public final class Replica extends AbstractReplica {
     /** Advances the applied index past entries that are not delivered to the state machine. */
     public void skipTo(long index) {
         if (usage.isLimited() && index - applied() >= RaiseVersions.GAP) {
-            usage.count(store, slots()); // A new cluster adopts this data, which a standalone server may have changed.
+            usage.count(store); // A new cluster adopts this data, which a standalone server may have changed.
         }
         if (index > applied()) {
             commit(new ReplicatedApplyBatch(store, usage), state.at(index, time()));
@@ -259,6 +259,9 @@ public final class Replica extends AbstractReplica {
         }
         long before = state.version();
         state = reached;
+        if (usage.isLimited()) {
+            usage.restrictTo(slots());
+        }
         changes.committed(before, reached.version(), changed);
     }
 
@@ -269,8 +272,10 @@ public final class Replica extends AbstractReplica {
      * @return the error to reject it with, or null
      */
     public @Nullable ServiceException checkQuota(ServiceTransaction transaction) {
-        if (!usage.isLimited() || transaction.commands().stream().noneMatch(usage::concerns)) {
-            return null;
+        if (!usage.isLimited()
+                || transaction.commands().stream()
+                        .noneMatch(command -> usage.concerns(command) && slots().has(command.key()))) {
+            return null; // A key that has moved is checked by its new shard.
         }
         try {
             transaction.commands().forEach(command -> usage.trackUpload(command, key -> ApplyBatch.read(store, key)));

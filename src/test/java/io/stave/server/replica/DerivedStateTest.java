@@ -237,6 +237,30 @@ class DerivedStateTest {
     }
 
     @Test
+    void keysThatHaveSurelyExpiredFreeTheirRoomWithoutARecount() {
+        try (LocalReplica server = standalone("a", Map.of(SHOP, 20L))) {
+            run(server, expiring(1, now + 500), expiring(2, now + 60_000));
+            assertThrows(ServiceException.class, () -> run(server, put(3, 10)));
+            server.giveUp();
+            now += 2_000;
+            run(server, put(3, 10));
+            assertThrows(ServiceException.class, () -> run(server, put(4, 10)));
+        }
+    }
+
+    @Test
+    void parentLeavesTheQuotaOfMovedKeysToTheChild() {
+        Slots half = new Slots(0, Slots.COUNT / 2);
+        try (Replica parent = replica("a", Map.of(SHOP, 100L))) {
+            run(parent, new Command.SplitShard(2, half, List.of("node")));
+            for (int i = 0; i < 8; i++) {
+                var write = new ServiceTransaction(List.of(put(i, 60)), List.of(), false, null);
+                assertEquals(half.has(key(i)), parent.checkQuota(write) == null);
+            }
+        }
+    }
+
+    @Test
     void smallUsageIsCountedAtAStartIfKeysMayHaveExpired() {
         runAndClose(standalone("a", QUOTA), expiring(1, now + 9_000), expiring(2, now + 15_000));
         now += 10_000;
@@ -288,7 +312,7 @@ class DerivedStateTest {
     }
 
     @Test
-    void largeChildShardGetsItsShareOfTheFreeRoomUntilItHasCountedItsKeys() {
+    void splitDividesTheFreeRoomUntilEachShardHasCountedItsKeys() {
         int keys = (int) (QuotaUsage.QUICK_COUNT_BYTES >> 20) + 1;
         Slots half = new Slots(0, Slots.COUNT / 2);
         long moved = IntStream.range(0, keys).filter(i -> half.has(key(i))).count();
@@ -297,6 +321,7 @@ class DerivedStateTest {
             IntStream.range(0, keys).forEach(i -> run(parent, put(i, 1 << 20)));
             run(parent, new Command.SplitShard(2, half, List.of("node")));
             child = parent.children().get(0);
+            assertRoom(parent, (QUOTA.get(SHOP) - (keys << 20)) / 2, QUOTA.get(SHOP) / 2);
             parent.recount();
             assertEquals((keys - moved) << 20, used(parent));
         }
