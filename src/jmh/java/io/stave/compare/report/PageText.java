@@ -70,7 +70,9 @@ final class PageText {
                     "**Memory limit.** The JVM starts in a memory cgroup with the store's files evicted, and reads are timed"
                             + " after random gets have filled the cache. *Bare reads* are one `pread` and a checksum on"
                             + " Stave's files. Before durable overwrites, stores that merge get half as many overwrites"
-                            + " as they have keys, and 5% more in each round. These run five times as long as reads."));
+                            + " as they have keys, and 5% more in each round. These run five times as long as reads."
+                            + " Linux counts a whole 64 KiB folio as written when an append dirties part of it, which"
+                            + " overstates Stave's bytes written."));
 
     private PageText() {}
 
@@ -189,18 +191,17 @@ final class PageText {
                                 + " a checksum on a get. Stave appends, and merges (compacts) the garbage later, which costs disk"
                                 + " space, writes and CPU time. Its overhead per record matters most for small values.")
                 + paragraph(
-                        "In the separate measurements, LMDB has faster [ordered reads](performance/DECISIONS.md#ordered-reads),"
-                                + " and RocksDB compresses better and opens sooner after a clean close.");
+                        "In the separate measurements, RocksDB compresses better and opens sooner after a clean close.");
     }
 
     static String limits() {
         return "## Limits\n\n"
-                + paragraph(
-                        "Compare results only within a run. The machine is virtual: its slow system calls (0.9 µs) and page"
-                                + " faults (9 to 13 µs) favor Stave, which needs few of either. It also returns free memory to its host,"
-                                + " so loads vary between runs by up to a factor of three, overwrites by 40% and gets by 20%."
-                                + " Background threads share the CPUs with the workload."
-                                + " These benchmarks do not cover slow disks or weeks of operation.");
+                + paragraph("Compare results only within a run. The machine is virtual: its slow system calls and page"
+                        + " faults favor Stave, which needs few of either. It also returns free memory to its host,"
+                        + " so loads vary between runs by up to a factor of three, overwrites by 40% and gets by 20%."
+                        + " Its disk's speed changes by a factor of two within minutes."
+                        + " Background threads share the CPUs with the workload."
+                        + " These benchmarks do not cover slow disks or weeks of operation.");
     }
 
     static String commands() {
