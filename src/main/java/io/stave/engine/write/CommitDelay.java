@@ -80,8 +80,8 @@ final class CommitDelay {
             waited = clock.nanos() - start;
         }
         // A pause may last until all woken writers have run, so only the share that came back in time counts.
-        long returned = missing - Math.max(0, expected - present);
-        boolean worthIt = 3 * returned * longest >= 2 * missing * Math.max(waited, longest);
+        int returned = missing - Math.max(0, expected - present);
+        boolean worthIt = 3L * returned * longest >= 2L * missing * Math.max(waited, longest);
         backoff = worthIt ? 0 : Math.min(MAX_BACKOFF, 2 * backoff + 1);
         skipsLeft = backoff;
     }
