@@ -26,6 +26,10 @@ import java.util.concurrent.TimeUnit;
  * <p>Durable writers share the disk with merges, and a merge at full speed nearly stops them. They get <i>headroom</i>
  * of 1/64 of the store before throttling begins. As garbage fills it, merges go from half speed to full speed.
  *
+ * <p>No merge runs while the keydir loads, so merging may start several steps behind. That <i>backlog</i> raises the
+ * threshold, and half of what each round reclaims lowers it again. Otherwise writers would all but stop until it is
+ * gone.
+ *
  * <p>Writers stall only if a merge can help, which the background merge reports after each planning pass. If it found
  * nothing to do, the current garbage is tolerated but later growth is not, because on a busy machine writers can get
  * far ahead before the next pass. A group stalls for at most half a second, and a group of deletes not at all. Stalls
@@ -57,6 +61,9 @@ public final class WriteController {
 
     private static final int HEADROOM_DIVISOR = 64;
 
+    /** Bounds the garbage of a store whose processes exit before they have paid off their backlog. */
+    static final int MAX_BACKLOG_STEPS = 4;
+
     private static final double MIN_MERGE_DUTY_CYCLE = 0.5;
 
     /** Merges return to full speed this long after the last durable write. */
@@ -75,6 +82,8 @@ public final class WriteController {
     private volatile boolean helpful;
     /** The bytes of garbage that are tolerated without throttling. */
     private volatile long tolerated = ALL;
+
+    private volatile long backlog;
 
     private volatile double nanosPerByte = INITIAL_NANOS_PER_BYTE;
 
@@ -105,6 +114,12 @@ public final class WriteController {
         this.clock = clock;
     }
 
+    /** Accepts the garbage above the threshold as backlog. Called when merging starts, before the first plan. */
+    public void acceptBacklog() {
+        Garbage garbage = countGarbage();
+        backlog = Math.max(0, Math.min(garbage.dead - garbage.limit, MAX_BACKLOG_STEPS * garbage.step));
+    }
+
     /** Called after each background planning pass; {@code something} is whether it found anything to merge. */
     public void planned(boolean something) {
         long beyond = 0;
@@ -128,6 +143,7 @@ public final class WriteController {
         if (bytes > 0) {
             double latest = Math.min(MAX_NANOS_PER_BYTE, (double) nanos / bytes);
             nanosPerByte += (latest - nanosPerByte) / 4;
+            backlog = Math.max(0, backlog - bytes / 2);
         }
     }
 
@@ -183,7 +199,8 @@ public final class WriteController {
         Garbage garbage = countGarbage();
         long headroom = fullness > 0 ? 0 : Math.max(0, garbage.headroom - unsyncedBytes);
         headroomUsed = headroom == 0 ? 1 : strength(garbage.dead, garbage.limit, headroom);
-        strength = strength(garbage.dead, Math.max(beyond, garbage.limit + headroom), garbage.step);
+        long threshold = garbage.limit + (fullness > 0 ? 0 : Math.max(headroom, backlog));
+        strength = strength(garbage.dead, Math.max(beyond, threshold), garbage.step);
         bytesUntilRecount = garbage.step / RECOUNTS_PER_STEP;
     }
 

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -64,6 +65,7 @@ public final class BackgroundMerge {
     private final Merger merger;
     private final MergeInputs inputs;
     private final WriteController controller;
+    private final AtomicBoolean hasPlanned = new AtomicBoolean();
     private final SegmentSizing sizing;
     private final MergePolicy policy;
     private final MergeRateLimiter limiter;
@@ -182,7 +184,7 @@ public final class BackgroundMerge {
         try {
             if (policy.isAutomatic()) {
                 boolean something = !inputs.forBackground(policy, 1, id -> null).isEmpty();
-                controller.planned(something);
+                planned(something);
                 if (something) {
                     wake();
                 }
@@ -191,6 +193,13 @@ public final class BackgroundMerge {
             // The free space is unknown. It is queried again when there is something to merge.
             logger.debug("could not plan a merge at open", e);
         }
+    }
+
+    private void planned(boolean something) {
+        if (!hasPlanned.getAndSet(true)) {
+            controller.acceptBacklog();
+        }
+        controller.planned(something);
     }
 
     /** Whether there is garbage to reclaim. The keydir must be loaded. Thread-safe. */
@@ -365,7 +374,7 @@ public final class BackgroundMerge {
             plan.segmentIds().forEach(id -> exclude(id, "a recent merge of it gained nothing"));
             plan = choose(threads);
         }
-        controller.planned(!plan.isEmpty());
+        planned(!plan.isEmpty());
         unreadable = plan.excluded().stream()
                 .filter(exclusion -> exclusion.reason().equals(UNREADABLE))
                 .map(MergePlan.Exclusion::fileName)

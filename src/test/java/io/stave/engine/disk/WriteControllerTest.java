@@ -104,6 +104,31 @@ class WriteControllerTest {
     }
 
     @Test
+    void backlogOfAnOpenIsPaidOffWithHalfOfEachRound() {
+        dead(LIMIT + 3 * STEP);
+        controller.acceptBacklog();
+        controller.planned(true);
+        assertEquals(0, append(100));
+        controller.reclaimed(2 * STEP, 1_000_000);
+        dead(LIMIT + 2 * STEP);
+        assertEquals(0, append(100));
+        dead(LIMIT + 2 * STEP + STEP / 2);
+        assertTrue(append(100) > 0);
+    }
+
+    @Test
+    void backlogIsBoundedAndNeedsFreeSpace() {
+        dead(STORE / 2);
+        controller.acceptBacklog();
+        controller.planned(true);
+        dead(LIMIT + WriteController.MAX_BACKLOG_STEPS * STEP);
+        assertFalse(throttlesDurableGroup(0));
+        assertTrue(throttlesDurableGroup(0.01));
+        dead(LIMIT + (WriteController.MAX_BACKLOG_STEPS + 1) * STEP);
+        assertTrue(throttlesDurableGroup(0));
+    }
+
+    @Test
     void writeRateEqualsMergeRateAtHalfOfFullThrottling() {
         controller.planned(true);
         mergeReclaims10MiBPerSecond();

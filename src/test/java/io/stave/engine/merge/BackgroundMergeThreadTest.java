@@ -32,6 +32,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -307,6 +308,24 @@ class BackgroundMergeThreadTest {
                             && frame.getMethodName().equals("sleepUntil"));
         });
         return puts.get();
+    }
+
+    @Test
+    void backlogFoundByAnOpenDoesNotThrottleWriters() {
+        try (Stave store = open(OPTIONS.mergePolicy(MergePolicy.manual()))) {
+            while (store.stats().space().deadBytes() < (4 << 20) + (128 << 10)) { // two steps above the threshold
+                IntStream.range(0, 50).forEach(i -> put(store, i));
+            }
+            store.put(permanentKey(0), new byte[1]);
+        }
+        GateDirectory later = new GateDirectory(files.afterCrash(CrashState.syncedOnly()));
+        Gate gate = later.hold(FileOp.CREATE, name -> onMergeThread() && GateDirectory.segment(name));
+        try (Stave store = Engine.open(later, OPTIONS, false)) {
+            put(store, 0);
+            boolean engaged = store.stats().backPressure().engaged();
+            later.open(gate);
+            assertFalse(engaged);
+        }
     }
 
     @Test
