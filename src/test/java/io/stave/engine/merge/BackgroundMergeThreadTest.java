@@ -313,15 +313,16 @@ class BackgroundMergeThreadTest {
     @Test
     void backlogFoundByAnOpenDoesNotThrottleWriters() {
         try (Stave store = open(OPTIONS.mergePolicy(MergePolicy.manual()))) {
-            while (store.stats().space().deadBytes() < (4 << 20) + (128 << 10)) { // two steps above the threshold
-                IntStream.range(0, 50).forEach(i -> put(store, i));
+            long twoStepsAboveTheThreshold = (4 << 20) + (128 << 10);
+            for (int i = 0; store.stats().space().deadBytes() < twoStepsAboveTheThreshold; i++) {
+                IntStream.range(0, 20).forEach(key -> put(store, key));
+                store.put(permanentKey(i), new byte[1]); // so that every round needs an output
             }
-            store.put(permanentKey(0), new byte[1]);
         }
         GateDirectory later = new GateDirectory(files.afterCrash(CrashState.syncedOnly()));
         Gate gate = later.hold(FileOp.CREATE, name -> onMergeThread() && GateDirectory.segment(name));
         try (Stave store = Engine.open(later, OPTIONS, false)) {
-            put(store, 0);
+            IntStream.range(0, 10).forEach(key -> put(store, key));
             boolean engaged = store.stats().backPressure().engaged();
             later.open(gate);
             assertFalse(engaged);
