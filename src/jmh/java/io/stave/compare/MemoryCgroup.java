@@ -55,6 +55,19 @@ final class MemoryCgroup implements AutoCloseable {
         return wrapped;
     }
 
+    /**
+     * Reads a store's files past the page cache. A hypervisor may cache the disk, which would otherwise favor the store
+     * that was filled last. Does nothing on a file system without direct I/O.
+     */
+    static void readFromDisk(Path store) throws IOException, InterruptedException {
+        for (Path file : Directories.files(store)) {
+            new ProcessBuilder("dd", "if=" + file, "of=/dev/null", "iflag=direct", "bs=4M")
+                    .redirectError(ProcessBuilder.Redirect.DISCARD)
+                    .start()
+                    .waitFor();
+        }
+    }
+
     /** Evicts a store's files, whose cached pages would not count against the limit. Returns their total length. */
     static long evict(Path store) throws IOException, InterruptedException {
         long bytes = 0;

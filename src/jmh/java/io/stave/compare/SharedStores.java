@@ -67,6 +67,11 @@ final class SharedStores {
             prepared.put(peer, prepare(work, peer));
             out.printf(Locale.ROOT, "prepared %s for %s (%.1f s)%n", peer.name(), work.name(), secondsSince(start));
         }
+        if (work.beyondMemory()) {
+            for (Peer peer : owners(peers)) {
+                MemoryCgroup.readFromDisk(context(work, peer, 0).directory());
+            }
+        }
         for (int round = 0; round < arguments.rounds(); round++) {
             for (Peer peer : Coordinator.inTurn(peers, round)) {
                 long start = System.nanoTime();

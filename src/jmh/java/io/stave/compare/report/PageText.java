@@ -67,7 +67,8 @@ final class PageText {
                             + " process, per operation. In memory, the files are read first instead of every key."),
             Map.entry(
                     "cold",
-                    "**Memory limit.** The JVM starts in a memory cgroup with the store's files evicted, and reads are timed"
+                    "**Memory limit.** All stores' files are read once before the first round, since a hypervisor may"
+                            + " cache the disk. The JVM starts in a memory cgroup with the store's files evicted, and reads are timed"
                             + " after random gets have filled the cache. *Bare reads* are one `pread` and a checksum on"
                             + " Stave's files. Before durable overwrites, stores that merge get half as many overwrites"
                             + " as they have keys, and 5% more in each round. These run five times as long as reads."
