@@ -79,7 +79,7 @@ final class Coordinator {
             }
             for (long keys : arguments.keys()) {
                 for (int valueBytes : arguments.values()) {
-                    runPhased(keys, valueBytes, facts.get("commit"), run, output);
+                    runPhased(keys, valueBytes, facts.get("commit") + " on " + facts.get("CPU"), run, output);
                 }
             }
         } finally {
@@ -89,7 +89,7 @@ final class Coordinator {
         return run;
     }
 
-    private void runPhased(long keys, int valueBytes, String commit, Run run, Path output)
+    private void runPhased(long keys, int valueBytes, String origin, Run run, Path output)
             throws IOException, InterruptedException {
         Path root = scratch.resolve("shared");
         SharedStores stores = new SharedStores(arguments, launcher, root, keys, valueBytes);
@@ -104,7 +104,7 @@ final class Coordinator {
                 run.facts()
                         .put(
                                 work.name(),
-                                "commit " + commit + ", " + arguments.seconds() + " seconds per timed workload" + heap);
+                                "commit " + origin + ", " + arguments.seconds() + " seconds per timed workload" + heap);
                 stores.run(phased, recorder, out);
             }
         }

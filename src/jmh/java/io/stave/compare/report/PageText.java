@@ -102,7 +102,7 @@ final class PageText {
         if (all.stream().allMatch(one -> one.status() == Status.SKIPPED)) {
             return paragraph("Skipped: " + all.get(0).reason() + ".");
         }
-        // A phased workload has its own fact, which starts with its commit.
+        // A phased workload has its own fact, which starts with its commit and CPU.
         List<String> commits = all.stream()
                 .flatMap(one -> Stream.ofNullable(comparison.run().facts().get(one.work())))
                 .map(fact -> fact.split(",")[0])
