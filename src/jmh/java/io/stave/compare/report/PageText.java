@@ -102,10 +102,12 @@ final class PageText {
         if (all.stream().allMatch(one -> one.status() == Status.SKIPPED)) {
             return paragraph("Skipped: " + all.get(0).reason() + ".");
         }
+        String originOfRun = "commit " + fact(comparison.run(), "commit") + " on " + fact(comparison.run(), "CPU");
         // A phased workload has its own fact, which starts with its commit and CPU.
         List<String> commits = all.stream()
                 .flatMap(one -> Stream.ofNullable(comparison.run().facts().get(one.work())))
                 .map(fact -> fact.split(",")[0])
+                .filter(origin -> !origin.equals(originOfRun))
                 .distinct()
                 .toList();
         int rounds = comparison.run().rounds();
