@@ -6,6 +6,10 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.server.cluster.wire.ControlClient;
 import io.stave.server.cluster.wire.ControlMessage.Done;
 import io.stave.server.service.ServiceException;
+import io.stave.server.service.Slots;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -13,6 +17,21 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class SplitPreparationTest {
+
+    @Test
+    void splitIsProposedOnlyAfterThePreparation() {
+        List<String> calls = new ArrayList<>();
+        CompletableFuture<Void> prepared = new CompletableFuture<>();
+        ClusterOperations cluster = (ClusterOperations) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {ClusterOperations.class}, (proxy, method, arguments) -> {
+                    calls.add(method.getName());
+                    return method.getName().equals("prepareSplit") ? prepared : new CompletableFuture<>();
+                });
+        new ShardStep.Split(1, 2, Slots.ALL, List.of(new PeerId("127.0.0.1", 1)), List.of(), false).execute(cluster);
+        assertEquals(List.of("prepareSplit"), calls);
+        prepared.complete(null);
+        assertEquals(List.of("prepareSplit", "execute"), calls);
+    }
 
     @Test
     void pollsUntilEachReplicaIsReadyOrHasFailed() {
