@@ -208,7 +208,7 @@ final class QuotaUsage {
                         + (certain < charged ? "at least " : "") + certain
                         + (arriving == 0 ? "" : " and " + arriving + " that are being uploaded")
                         + ", and this needs "
-                        + change + " more; delete something first");
+                        + change + " more; " + (change > limit ? "" : "delete something first, or ") + "raise --quota");
     }
 
     /**

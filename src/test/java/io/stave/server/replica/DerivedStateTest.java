@@ -177,6 +177,19 @@ class DerivedStateTest {
         assertOpens(start.apply(QUOTA), 70, 2);
     }
 
+    @Test
+    void quotaErrorSuggestsDeletingOnlyIfThatCanHelp() {
+        try (LocalReplica replica = standalone("a", Map.of(SHOP, 100L))) {
+            run(replica, put(1, 50));
+            for (int bytes : new int[] {100, 101}) {
+                long value = bytes - KEY_BYTES;
+                Exception e = assertThrows(ServiceException.class, () -> replica.usage.requireRoom(key(2), null, value));
+                String advice = bytes == 100 ? "delete something first, or raise --quota" : "raise --quota";
+                assertEquals(advice, e.getMessage().replaceFirst(".*; ", ""));
+            }
+        }
+    }
+
     private static void assertRoom(AbstractReplica replica, long bytes) {
         assertRoom(replica, bytes, bytes);
     }
