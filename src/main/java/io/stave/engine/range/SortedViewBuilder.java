@@ -22,10 +22,7 @@ import java.util.function.Supplier;
 /** Builds one {@link SortedView} by merging hints. A hint that is corrupt, or closed meanwhile, is left out. */
 final class SortedViewBuilder {
 
-    /** A scan seeks about this many runs in vain. */
-    private static final int MIN_INTERVAL_ENTRIES = 16;
-
-    /** An interval with a long anchor grows until it meets this bound. */
+    /** Intervals are as short as this bound allows, since a scan may seek in vain once per entry of an interval. */
     private static final int MAX_BYTES_PER_ENTRY = 2;
 
     private static final int MIN_CHUNK = 4 << 10;
@@ -99,7 +96,7 @@ final class SortedViewBuilder {
         int lastLength = 0;
         while (!inputs.isEmpty() && !cancelled.getAsBoolean()) {
             Input next = inputs.remove();
-            if (entries >= MIN_INTERVAL_ENTRIES && IntervalTable.size(anchor, runs) <= MAX_BYTES_PER_ENTRY * entries) {
+            if (IntervalTable.size(anchor, runs) <= MAX_BYTES_PER_ENTRY * entries) {
                 int differs = Arrays.mismatch(last, 0, lastLength, next.key, 0, next.length);
                 if (differs >= 0) {
                     table.append(anchor, runs, newChunk);

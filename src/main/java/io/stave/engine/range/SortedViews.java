@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class SortedViews {
 
     /** With fewer runs, most of them have a key in every interval. */
-    private static final int MIN_RUNS = 32;
+    private static final int MIN_RUNS = 12;
 
     /** A build merges about this many bytes of hints in the time of one seek. */
     private static final int BYTES_PER_SEEK = 512;

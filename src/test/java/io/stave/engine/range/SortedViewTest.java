@@ -65,10 +65,14 @@ class SortedViewTest {
     private Stave store;
 
     private void fill(boolean inline) throws IOException {
+        fill(inline, WRITES);
+    }
+
+    private void fill(boolean inline, int writes) throws IOException {
         directory = new GateDirectory(RealDirectory.open(path));
         directory.resident(false);
         store = Engine.open(directory, OPTIONS, inline);
-        write(WRITES);
+        write(writes);
     }
 
     @AfterEach
@@ -109,6 +113,10 @@ class SortedViewTest {
     }
 
     private static boolean usesView(ReadView reader, GateDirectory files) {
+        return hintsRead(reader, files) < 40;
+    }
+
+    private static int hintsRead(ReadView reader, GateDirectory files) {
         Thread scanner = Thread.currentThread();
         Set<String> read = new HashSet<>();
         GateDirectory.Rule rule = files.rule((operation, name, position, length) -> {
@@ -121,7 +129,7 @@ class SortedViewTest {
         }
         files.remove(rule);
         assertFalse(read.isEmpty());
-        return read.size() < 40;
+        return read.size();
     }
 
     private static void scanUntilBuilt(ReadView reader, GateDirectory files) {
@@ -158,6 +166,16 @@ class SortedViewTest {
             assertArrayEquals(next.getValue(), entry.value());
         }
         assertEquals(expected.hasNext(), cursor.hasNext());
+    }
+
+    @Test
+    void storeWithAboutTwentySegmentsGetsAView() throws IOException {
+        fill(true, WRITES / 4);
+        int withoutView = hintsRead(store, directory);
+        for (int scans = 0; hintsRead(store, directory) >= withoutView; scans++) {
+            assertTrue(scans < 2000, "no view was built");
+        }
+        assertScans(store, model);
     }
 
     @ParameterizedTest
