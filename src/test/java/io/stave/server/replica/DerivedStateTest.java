@@ -183,7 +183,8 @@ class DerivedStateTest {
             run(replica, put(1, 50));
             for (int bytes : new int[] {100, 101}) {
                 long value = bytes - KEY_BYTES;
-                Exception e = assertThrows(ServiceException.class, () -> replica.usage.requireRoom(key(2), null, value));
+                Exception e =
+                        assertThrows(ServiceException.class, () -> replica.usage.requireRoom(key(2), null, value));
                 String advice = bytes == 100 ? "delete something first, or raise --quota" : "raise --quota";
                 assertEquals(advice, e.getMessage().replaceFirst(".*; ", ""));
             }
