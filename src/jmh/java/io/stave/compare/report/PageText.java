@@ -64,7 +64,8 @@ final class PageText {
                     "**Scans, and more data than memory.** Each store is filled once, untimed and in random order; LMDB in key"
                             + " order, its best case. The rounds then alternate between the stores, and all reads of a"
                             + " round share one JVM. Keys are uniformly random. CPU time and I/O are those of the whole"
-                            + " process, per operation. In memory, the files are read first instead of every key."),
+                            + " process, per operation, and include any JIT compilation that outlasts the warm-up."
+                            + " In memory, the files are read first instead of every key."),
             Map.entry(
                     "cold",
                     "**Memory limit.** All stores' files are read once before the first round, since a hypervisor may"
