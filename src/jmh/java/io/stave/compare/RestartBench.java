@@ -1,11 +1,13 @@
 package io.stave.compare;
 
+import com.sun.management.OperatingSystemMXBean;
 import io.stave.compare.peer.Peer;
 import io.stave.compare.result.Spread;
 import io.stave.compare.work.Directories;
 import io.stave.compare.work.RestartSteps;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -86,6 +88,11 @@ final class RestartBench {
     /** Locks the files in the page cache during a warm step, because some virtual machines evict idle pages. */
     private void step(String step) throws Exception {
         boolean cold = step.equals("cold");
+        if (!cold && !fitsInMemory()) {
+            System.err.println(peer.title() + ", " + step + ": the files are too large to lock in the page cache");
+            runChild(step);
+            return;
+        }
         if (cold) {
             Directories.sync(directory); // only clean pages can be evicted
         }
@@ -101,6 +108,15 @@ final class RestartBench {
         } finally {
             vmtouch.destroyForcibly().waitFor();
         }
+    }
+
+    /** Whether locking the files leaves a quarter of the memory to the store's process. */
+    private boolean fitsInMemory() throws IOException {
+        long bytes = Directories.files(directory).stream()
+                .mapToLong(file -> file.toFile().length())
+                .sum();
+        OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
+        return bytes <= system.getTotalMemorySize() / 4 * 3;
     }
 
     private void runChild(String step) throws Exception {
