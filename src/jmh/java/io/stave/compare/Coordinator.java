@@ -79,7 +79,7 @@ final class Coordinator {
             }
             for (long keys : arguments.keys()) {
                 for (int valueBytes : arguments.values()) {
-                    runPhased(keys, valueBytes, facts.get("commit") + " on " + facts.get("CPU"), run, output);
+                    runPhased(keys, valueBytes, Run.origin(facts), run, output);
                 }
             }
         } finally {
@@ -101,10 +101,7 @@ final class Coordinator {
         for (Workload work : arguments.works()) {
             if (work instanceof PhasedWorkload phased) {
                 String heap = arguments.heap().isEmpty() ? "" : ", heap " + arguments.heap();
-                run.facts()
-                        .put(
-                                work.name(),
-                                "commit " + origin + ", " + arguments.seconds() + " seconds per timed workload" + heap);
+                run.facts().put(work.name(), origin + ", " + arguments.seconds() + " seconds per timed workload" + heap);
                 stores.run(phased, recorder, out);
             }
         }

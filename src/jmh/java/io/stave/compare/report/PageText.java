@@ -103,7 +103,7 @@ final class PageText {
         if (all.stream().allMatch(one -> one.status() == Status.SKIPPED)) {
             return paragraph("Skipped: " + all.get(0).reason() + ".");
         }
-        String originOfRun = "commit " + fact(comparison.run(), "commit") + " on " + fact(comparison.run(), "CPU");
+        String originOfRun = Run.origin(comparison.run().facts());
         // A phased workload has its own fact, which starts with its commit and CPU.
         List<String> commits = all.stream()
                 .flatMap(one -> Stream.ofNullable(comparison.run().facts().get(one.work())))

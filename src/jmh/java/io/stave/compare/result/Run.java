@@ -74,6 +74,11 @@ public record Run(Map<String, String> facts, Map<String, PeerFacts> peers, List<
     /** The prefix of the facts that say what was measured again later. */
     public static final String REPEATED = "measured again ";
 
+    /** {@return the commit and the CPU that these facts name} */
+    public static String origin(Map<String, String> facts) {
+        return "commit " + facts.get("commit") + " on " + facts.get("CPU");
+    }
+
     /** {@return how many rounds there were} */
     public int rounds() {
         return 1 + measurements.stream().mapToInt(Measurement::round).max().orElse(-1);
