@@ -134,6 +134,7 @@ final class RestartBench {
                 if (line.equals(RestartSteps.KILL_ME)) {
                     return;
                 }
+                System.err.println(peer.title() + ": " + line);
                 String[] result = line.split("=", 2);
                 results.computeIfAbsent(result[0], name -> new ArrayList<>()).add(Double.valueOf(result[1]));
             }
