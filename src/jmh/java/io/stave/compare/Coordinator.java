@@ -101,7 +101,8 @@ final class Coordinator {
         for (Workload work : arguments.works()) {
             if (work instanceof PhasedWorkload phased) {
                 String heap = arguments.heap().isEmpty() ? "" : ", heap " + arguments.heap();
-                run.facts().put(work.name(), origin + ", " + arguments.seconds() + " seconds per timed workload" + heap);
+                run.facts()
+                        .put(work.name(), origin + ", " + arguments.seconds() + " seconds per timed workload" + heap);
                 stores.run(phased, recorder, out);
             }
         }
