@@ -4,6 +4,7 @@ import com.sun.management.OperatingSystemMXBean;
 import io.stave.compare.peer.Peer;
 import io.stave.compare.result.Spread;
 import io.stave.compare.work.Directories;
+import io.stave.compare.work.Disk;
 import io.stave.compare.work.RestartSteps;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -111,12 +112,9 @@ final class RestartBench {
     }
 
     /** Whether locking the files leaves a quarter of the memory to the store's process. */
-    private boolean fitsInMemory() throws IOException {
-        long bytes = Directories.files(directory).stream()
-                .mapToLong(file -> file.toFile().length())
-                .sum();
+    private boolean fitsInMemory() throws IOException, InterruptedException {
         OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
-        return bytes <= system.getTotalMemorySize() / 4 * 3;
+        return Disk.bytes(directory) <= system.getTotalMemorySize() / 4 * 3;
     }
 
     private void runChild(String step) throws Exception {

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /** Measures a directory's disk usage in allocated blocks, as {@code du} does, since files may be sparse. */
-final class Disk implements AutoCloseable {
+public final class Disk implements AutoCloseable {
     private static final long PERIOD_MILLIS = 500;
 
     private final Path directory;
@@ -27,7 +27,7 @@ final class Disk implements AutoCloseable {
         return disk;
     }
 
-    static long bytes(Path directory) throws IOException, InterruptedException {
+    public static long bytes(Path directory) throws IOException, InterruptedException {
         Process du = new ProcessBuilder("du", "-s", "--block-size=1", directory.toString())
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
