@@ -6,20 +6,18 @@ import io.stave.engine.common.NanoClock;
  * Adaptive group commit delay. Holds back the next group until the writers woken by the last fsync have joined it, so
  * that one fsync serves them all. Without it, writers would split into two groups that alternate.
  *
- * <p>The delay is at most half the latency of an uncontended fsync. If too few writers return in that time, it is
- * skipped with exponential backoff. Two groups are then faster, because one is woken during the other's fsync. It never
- * applies to a single writer, to asynchronous writes, or after a group that was not synced. PostgreSQL's
- * {@code commit_delay} and {@code commit_siblings} are the hand-tuned equivalent.
+ * <p>The delay is at most half the latency of a typical fsync. If too few writers return in that time, it is skipped
+ * with exponential backoff. Two groups are then faster, because one is woken during the other's fsync. It never applies
+ * to a single writer, to asynchronous writes, or after a group that was not synced. PostgreSQL's {@code commit_delay}
+ * and {@code commit_siblings} are the hand-tuned equivalent.
  */
 final class CommitDelay {
 
     /** Upper bound on the delay, regardless of fsync latency. */
     private static final long MAX_DELAY_NANOS = 1_000_000;
 
-    // A sample moves the estimated fsync latency by 1/N of the difference. It rises slowly, because the delay cannot
-    // save the time that an fsync waits behind other I/O.
-    private static final int FALL_DIVISOR = 2;
-    private static final int RISE_DIVISOR = 32;
+    /** A sample moves the estimated fsync latency by 1/N of the difference. */
+    private static final int SMOOTHING = 8;
 
     /** The maximum number of consecutive groups for which the delay is skipped. */
     private static final int MAX_BACKOFF = 64;
@@ -58,8 +56,12 @@ final class CommitDelay {
     /** Records the fsync latency of the last group, or 0 if it was not synced. Leader only. */
     void forced(long nanos) {
         long counted = Math.min(nanos, 2 * MAX_DELAY_NANOS);
-        int divisor = counted < forceNanos ? FALL_DIVISOR : RISE_DIVISOR;
-        forceNanos = nanos == 0 || forceNanos == 0 ? counted : forceNanos + (counted - forceNanos) / divisor;
+        if (nanos == 0 || forceNanos == 0) {
+            forceNanos = counted;
+        } else {
+            // Outliers are capped, because the delay cannot save the time that an fsync waits behind other I/O.
+            forceNanos += Math.min(counted - forceNanos, forceNanos / 2) / SMOOTHING;
+        }
     }
 
     /** Waits for the expected writers, unless backing off. Called by the leader before it takes a group. */

@@ -138,7 +138,16 @@ class CommitDelayTest {
             commitDelay.forced(i % 4 == 3 ? 10 * FORCE : FORCE);
         }
         groupEnds(5);
-        assertEquals(FORCE / 2.0 / PAUSE, pausesOfNextGroup(), FORCE / 10.0 / PAUSE);
+        assertEquals(FORCE / 2.0 / PAUSE, pausesOfNextGroup(), FORCE / 8.0 / PAUSE);
+    }
+
+    @Test
+    void commitDelayFollowsTheMeanOfAVaryingFsyncLatency() {
+        for (int i = 0; i < 100; i++) {
+            commitDelay.forced(i % 2 == 0 ? FORCE / 2 : FORCE * 3 / 2);
+        }
+        groupEnds(5);
+        assertEquals(FORCE / 2.0 / PAUSE, pausesOfNextGroup(), FORCE / 20.0 / PAUSE);
     }
 
     @Test
