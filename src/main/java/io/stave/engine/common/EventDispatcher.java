@@ -62,11 +62,11 @@ public final class EventDispatcher implements AutoCloseable {
         logger.debug(report.describe(), null);
     }
 
-    /** Reports a failed open. */
+    /** Reports a failed open. It is not logged, because the caller receives it. */
     public void notOpened(@Nullable Object jfrEvent, Throwable failure) {
         JfrEvents.endOpen(jfrEvent, store, null, failure);
-        if (failure instanceof CorruptionException damage) {
-            corruption(damage);
+        if (failure instanceof CorruptionException damage && isFirstAtLocation(damage)) {
+            dispatch(damage);
         }
     }
 
@@ -122,13 +122,21 @@ public final class EventDispatcher implements AutoCloseable {
 
     /** Reports corruption, once per location. Returns its argument for the caller to throw. */
     public CorruptionException corruption(CorruptionException damage) {
-        if (damaged.size() < MAX_CORRUPT_LOCATIONS && damaged.add(damage.file() + '@' + damage.offset())) {
-            JfrEvents.corruption(store, damage);
+        if (isFirstAtLocation(damage)) {
             Throwable cause = damage.getCause();
             logger.error(String.valueOf(damage.getMessage()), cause instanceof NoSuchFileException ? null : cause);
-            enqueue(each -> each.corrupted(damage));
+            dispatch(damage);
         }
         return damage;
+    }
+
+    private boolean isFirstAtLocation(CorruptionException damage) {
+        return damaged.size() < MAX_CORRUPT_LOCATIONS && damaged.add(damage.file() + '@' + damage.offset());
+    }
+
+    private void dispatch(CorruptionException damage) {
+        JfrEvents.corruption(store, damage);
+        enqueue(each -> each.corrupted(damage));
     }
 
     /** Reports the fatal error that stopped all writes (I8). */

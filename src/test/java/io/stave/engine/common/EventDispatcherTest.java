@@ -10,6 +10,8 @@ import io.stave.engine.support.QuietLog;
 import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -53,15 +55,7 @@ class EventDispatcherTest {
 
     @Test
     void corruptionEventIsSentOncePerLocationUpToALimit() {
-        EventDispatcher events = new EventDispatcher(
-                Path.of("store"),
-                new StoreListener() {
-                    @Override
-                    public void corrupted(CorruptionException damage) {
-                        delivered.incrementAndGet();
-                    }
-                },
-                EngineSettings.INLINE);
+        EventDispatcher events = countingCorruption();
         for (int round = 0; round < 2; round++) {
             for (int i = 0; i < 2 * EventDispatcher.MAX_CORRUPT_LOCATIONS; i++) {
                 CorruptionException damage = new CorruptionException("7.seg", i, "this", "that");
@@ -70,5 +64,38 @@ class EventDispatcherTest {
         }
         assertEquals(EventDispatcher.MAX_CORRUPT_LOCATIONS, delivered.get());
         events.close();
+    }
+
+    @Test
+    void corruptionThatFailsAnOpenReachesTheListenerButNotTheLog() {
+        AtomicInteger logged = new AtomicInteger();
+        Logger log = Logger.getLogger("io.stave");
+        log.setFilter(line -> {
+            logged.incrementAndGet();
+            return false;
+        });
+        log.setLevel(Level.SEVERE);
+        try (EventDispatcher events = countingCorruption()) {
+            events.notOpened(null, new CorruptionException("7.seg", 0, "this", "that"));
+            assertEquals(1, delivered.get());
+            assertEquals(0, logged.get());
+            events.corruption(new CorruptionException("8.seg", 0, "this", "that"));
+            assertEquals(1, logged.get());
+        } finally {
+            log.setLevel(Level.OFF);
+            log.setFilter(null);
+        }
+    }
+
+    private EventDispatcher countingCorruption() {
+        return new EventDispatcher(
+                Path.of("store"),
+                new StoreListener() {
+                    @Override
+                    public void corrupted(CorruptionException damage) {
+                        delivered.incrementAndGet();
+                    }
+                },
+                EngineSettings.INLINE);
     }
 }
