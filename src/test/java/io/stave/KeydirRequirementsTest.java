@@ -193,6 +193,7 @@ class KeydirRequirementsTest {
         Path out = directory.resolve("out");
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.add("-XX:TieredStopAtLevel=1");
         command.addAll(flags);
         command.addAll(List.of(
                 "-cp",

@@ -77,6 +77,7 @@ class ClusterCrashIT {
     }
 
     @Tag("long")
+    @Tag("slow")
     @ParameterizedTest
     @MethodSource("bugs")
     void clusterCheckerDetectsInjectedBug(String bug, String faults) throws Exception {

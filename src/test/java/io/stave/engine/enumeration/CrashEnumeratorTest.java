@@ -177,6 +177,7 @@ class CrashEnumeratorTest {
     }
 
     @Test
+    @Tag("slow")
     void eachDistinctCrashStateIsCheckedOnceWithNestedCrashes() {
         Recording recording = Workload.BATCH.record(1);
         Set<StateFingerprint> different = new HashSet<>();
@@ -238,6 +239,7 @@ class CrashEnumeratorTest {
 
     /** The disk lies only about merge outputs, which are the segments that are never extended. */
     @Test
+    @Tag("slow")
     void crashCheckerDetectsMissingMergeOutputFsync() {
         Set<String> appended = new TreeSet<>();
         for (Operation operation : Workload.MERGE.record(1).log()) {

@@ -327,6 +327,7 @@ class CompressionCostTest extends CompressedStores {
     }
 
     @Tag("long")
+    @Tag("slow")
     @ParameterizedTest
     @ValueSource(longs = {2, 3, 4, 5})
     void manyChangingValuesOnASmallDisk(long seed) {
