@@ -221,6 +221,7 @@ public final class StoreComponents {
                 sealer,
                 snapshots,
                 liveBlobs,
+                clock,
                 load::await,
                 imageSaver,
                 errorHandler);

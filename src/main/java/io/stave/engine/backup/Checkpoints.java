@@ -5,6 +5,7 @@ import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
 import io.stave.engine.common.BackgroundErrorHandler;
+import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.Failures;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.manifest.ListedSegment;
@@ -21,7 +22,6 @@ import io.stave.engine.snapshot.Snapshots;
 import io.stave.engine.write.WriteQueue;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReadWriteLock;
@@ -47,6 +47,7 @@ public final class Checkpoints {
     private final Sealer sealer;
     private final Snapshots snapshots;
     private final LiveBlobs blobs;
+    private final ExpiryClock clock;
     private final Runnable awaitKeydir;
     private final ImageSaver imageSaver;
     private final BackgroundErrorHandler errorHandler;
@@ -66,6 +67,7 @@ public final class Checkpoints {
             Sealer sealer,
             Snapshots snapshots,
             LiveBlobs blobs,
+            ExpiryClock clock,
             Runnable awaitKeydir,
             ImageSaver imageSaver,
             BackgroundErrorHandler errorHandler) {
@@ -78,6 +80,7 @@ public final class Checkpoints {
         this.sealer = sealer;
         this.snapshots = snapshots;
         this.blobs = blobs;
+        this.clock = clock;
         this.errorHandler = errorHandler;
     }
 
@@ -140,7 +143,7 @@ public final class Checkpoints {
     /**
      * The pinned segments and the referenced blobs. The pin also keeps blobs whose last reference is replaced later.
      */
-    private record Captured(FilePin files, Collection<BlobReference> blobs) {}
+    private record Captured(FilePin files, List<LiveBlobs.Live> blobs) {}
 
     private Captured capture() {
         AtomicReference<@Nullable Captured> taken = new AtomicReference<>();
@@ -171,8 +174,15 @@ public final class Checkpoints {
         }
     }
 
-    private static CheckpointContent content(Captured capture) {
-        return CheckpointContent.of(listed(capture.files), capture.blobs);
+    /** Omits deleted blobs of expired values, whose keys are in the keydir from each open until the next sweep. */
+    private CheckpointContent content(Captured capture) throws IOException {
+        List<BlobReference> needed = new ArrayList<>();
+        for (LiveBlobs.Live live : capture.blobs) {
+            if (!clock.expired(live.expiry) || directory.exists(live.blob.file())) {
+                needed.add(live.blob);
+            }
+        }
+        return CheckpointContent.of(listed(capture.files), needed);
     }
 
     private static List<ListedSegment> listed(FilePin pin) {

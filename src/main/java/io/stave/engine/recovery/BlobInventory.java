@@ -106,7 +106,7 @@ public final class BlobInventory {
         if (blob == null) {
             allKnown = false;
         } else {
-            live.add(location.segment, location.offset, blob);
+            live.add(location.segment, location.offset, blob, reader.expiry());
             referenced.add(blob.id());
         }
     }

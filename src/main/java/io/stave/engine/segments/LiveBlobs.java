@@ -4,14 +4,13 @@ import io.stave.Stats;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.keydir.Location;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Maps the location of each live blob reference to its blob, so that the blob of an overwritten record can be found
- * without reading the segment. Takes about 120 bytes of heap per blob.
+ * without reading the segment. Takes about 150 bytes of heap per blob.
  *
  * <p>A location is added before the keydir points to it and removed only afterwards. A thread that removes a location
  * from the keydir therefore always finds its blob here, even while a merge is moving records.
@@ -21,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class LiveBlobs {
 
     // Guarded by this.
-    private final Long2ObjectHashMap<BlobReference> byLocation = new Long2ObjectHashMap<>();
+    private final Long2ObjectHashMap<Live> byLocation = new Long2ObjectHashMap<>();
     /** Unreferenced blobs awaiting deletion. */
     private List<BlobReference> unreferenced = new ArrayList<>();
 
@@ -31,13 +30,28 @@ public final class LiveBlobs {
     private volatile boolean anyUnreferenced;
     private volatile boolean empty = true;
 
+    /** The blob of a record. While a merge moves the record, both of its locations share one instance. */
+    public static final class Live {
+        public final BlobReference blob;
+
+        /** The record's expiry. Once it has passed, an earlier process may have deleted the file. */
+        public final long expiry;
+
+        private boolean released;
+
+        private Live(BlobReference blob, long expiry) {
+            this.blob = blob;
+            this.expiry = expiry;
+        }
+    }
+
     private static long place(int handle, int offset) {
         return (long) handle << Integer.SIZE | offset;
     }
 
     /** Called before the keydir points at a record that refers to a blob. */
-    public synchronized void add(int handle, int offset, BlobReference blob) {
-        byLocation.put(place(handle, offset), blob);
+    public synchronized void add(int handle, int offset, BlobReference blob, long expiry) {
+        byLocation.put(place(handle, offset), new Live(blob, expiry));
         count++;
         bytes += blob.length();
         empty = false;
@@ -45,16 +59,17 @@ public final class LiveBlobs {
 
     /** Returns the blob that the record at a location refers to, or null. */
     public synchronized @Nullable BlobReference at(Location location) {
-        return byLocation.get(place(location.segment, location.offset));
+        Live live = byLocation.get(place(location.segment, location.offset));
+        return live == null ? null : live.blob;
     }
 
     /** Called before the keydir is repointed to a copy of a record. Returns whether the record refers to a blob. */
     public synchronized boolean addCopy(Location original, int handle, int offset) {
-        BlobReference blob = byLocation.get(place(original.segment, original.offset));
-        if (blob == null) {
+        Live live = byLocation.get(place(original.segment, original.offset));
+        if (live == null) {
             return false;
         }
-        byLocation.put(place(handle, offset), blob);
+        byLocation.put(place(handle, offset), live);
         return true;
     }
 
@@ -70,8 +85,10 @@ public final class LiveBlobs {
      * @param successor the key's new blob, or null. If it is the same blob, it is kept
      */
     public synchronized void release(Location location, @Nullable BlobReference successor) {
-        BlobReference blob = byLocation.remove(place(location.segment, location.offset));
-        if (blob != null) {
+        Live live = byLocation.remove(place(location.segment, location.offset));
+        if (live != null) {
+            live.released = true;
+            BlobReference blob = live.blob;
             count--;
             bytes -= blob.length();
             if (successor == null || successor.id() != blob.id()) {
@@ -112,7 +129,7 @@ public final class LiveBlobs {
     }
 
     /** Returns all blobs that live records refer to. */
-    public synchronized Collection<BlobReference> list() {
-        return List.copyOf(byLocation.values());
+    public synchronized List<Live> list() {
+        return byLocation.values().stream().filter(live -> !live.released).toList();
     }
 }

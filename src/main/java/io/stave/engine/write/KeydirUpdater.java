@@ -67,7 +67,7 @@ public final class KeydirUpdater {
         int flags = Location.flags(expiry != RecordFormat.NO_EXPIRY, blob != null);
         snapshots.changing(high, low, key);
         if (blob != null) {
-            blobs.add(segment.handle(), offset, blob);
+            blobs.add(segment.handle(), offset, blob, expiry);
         }
         if (keydir.put(high, low, key, segment.handle(), offset, length, flags, previous)) {
             if (previous.segment == segment.handle()) {

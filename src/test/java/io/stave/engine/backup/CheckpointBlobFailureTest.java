@@ -24,6 +24,8 @@ import io.stave.engine.support.TestClock;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests checkpoints of blobs after failures, corruption and expiry. */
 class CheckpointBlobFailureTest {
@@ -155,6 +157,37 @@ class CheckpointBlobFailureTest {
             checkpoint(again, target);
         }
         store.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void checkpointBeforeTheFirstSweepOmitsOnlyExpiredBlobs(boolean image) throws IOException {
+        try (Stave store = open(disk)) {
+            store.put(
+                    CheckpointStores.key(0),
+                    Keys.value(1, 3000),
+                    WriteOptions.defaults().timeToLive(Duration.ofSeconds(1)));
+            store.put(
+                    CheckpointStores.key(1),
+                    Keys.value(2, 3000),
+                    WriteOptions.defaults().timeToLive(Duration.ofSeconds(2)));
+            if (image) {
+                StoreInternals.saveImage(store);
+            }
+            clock.advance(1000);
+            store.planMerge(); // sweeps
+        }
+        SimulatedDirectory reopened = CheckpointStores.copyOf(disk);
+        try (Stave store = open(reopened)) {
+            assertEquals(1, checkpoint(store, target).blobs());
+
+            reopened.delete(blob(reopened));
+            assertThrows(StoreIOException.class, () -> checkpoint(store, new SimulatedDirectory()));
+        }
+        try (Stave opened = open(CheckpointStores.copyOf(target))) {
+            assertNull(opened.get(CheckpointStores.key(0)));
+            assertArrayEquals(Keys.value(2, 3000), opened.get(CheckpointStores.key(1)));
+        }
     }
 
     @Test

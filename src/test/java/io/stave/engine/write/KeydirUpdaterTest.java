@@ -146,7 +146,8 @@ class KeydirUpdaterTest {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, RecordFormat.NO_EXPIRY, blob(7));
         keydirUpdater.move(HIGH, LOW, KEY, find(), copy, 640, 100);
         assertEquals(Location.BLOB, find().flags);
-        assertEquals(List.of(blob(7)), List.copyOf(blobs.list()));
+        assertEquals(
+                List.of(blob(7)), blobs.list().stream().map(live -> live.blob).toList());
         keydirUpdater.delete(HIGH, LOW, KEY, first, 30);
         assertEquals(List.of(blob(7)), blobs.takeUnreferenced());
     }
