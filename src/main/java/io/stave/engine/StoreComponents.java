@@ -6,6 +6,7 @@ import io.stave.StoreHealth;
 import io.stave.engine.backup.Checkpoints;
 import io.stave.engine.blob.BlobCommit;
 import io.stave.engine.blob.Blobs;
+import io.stave.engine.blob.ReplacedBlobs;
 import io.stave.engine.changes.StoreChanges;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.ChangeSignal;
@@ -203,7 +204,8 @@ public final class StoreComponents {
                 this::removeBlob);
         this.writeQueue =
                 new WriteQueue(writing, groupCommit, log.groupLimit(), options.asyncBytes(), recovered.nextSequence());
-        BlobCommit blobCommit = new BlobCommit(reads, writeQueue, clock);
+        ReplacedBlobs replaced = new ReplacedBlobs(reads, segments, load::isComplete, this::removeBlob);
+        BlobCommit blobCommit = new BlobCommit(reads, writeQueue, clock, replaced);
         this.blobs = new Blobs(directory, manifestEditor, space, errorHandler, blobCommit, options);
         this.sweeper = new Sweeper(writing, keydirUpdater, System::nanoTime);
         long sequenceAtOpen = recovered.nextSequence() - 1;

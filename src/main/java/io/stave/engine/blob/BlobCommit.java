@@ -14,11 +14,13 @@ public final class BlobCommit {
     private final ReadPath reads;
     private final WriteQueue writeQueue;
     private final PutExpiry expiries;
+    private final ReplacedBlobs replaced;
 
-    public BlobCommit(ReadPath reads, WriteQueue writeQueue, ExpiryClock clock) {
+    public BlobCommit(ReadPath reads, WriteQueue writeQueue, ExpiryClock clock, ReplacedBlobs replaced) {
         this.reads = reads;
         this.writeQueue = writeQueue;
         this.expiries = new PutExpiry(reads, clock);
+        this.replaced = replaced;
     }
 
     /** The precondition of the write, as in {@link Write}. */
@@ -40,17 +42,15 @@ public final class BlobCommit {
 
     /** Writes a blob reference. Returns its version, or 0 if the condition failed. */
     long refer(BlobTarget target, BlobReference blob, Condition condition) {
-        return write(
-                target,
-                condition,
-                (kind, expectedVersion, expiry) -> writeQueue.write(Write.blob(
-                        target.key(),
-                        reads.fingerprint(target.key()),
-                        blob.encode(),
-                        expiry,
-                        kind,
-                        expectedVersion,
-                        target.durability())));
+        PutExpiry.Put put = (kind, expectedVersion, expiry) -> writeQueue.write(Write.blob(
+                target.key(),
+                reads.fingerprint(target.key()),
+                blob.encode(),
+                expiry,
+                kind,
+                expectedVersion,
+                target.durability()));
+        return replaced.replace(target.key(), () -> write(target, condition, put));
     }
 
     /** Writes a value that turned out to be too short for a blob as an ordinary put. */

@@ -4,6 +4,7 @@ import io.stave.StaveException;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
 import io.stave.engine.disk.DiskPressure;
+import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.image.ImageSaver;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
@@ -36,7 +37,7 @@ public final class CatchUp {
     /** An open catches up after this many new segments. Each process that writes adds at least one. */
     static final int MAX_SEGMENTS = 16;
 
-    /** It also does when the new segments make up 1/N of the store. */
+    /** It also does when the new segments and blobs are 1/N as long as all segments. */
     private static final int BYTES_DIVISOR = 16;
 
     /** Either takes this many processes, so that the restart of one busy process stays quick. */
@@ -107,19 +108,37 @@ public final class CatchUp {
         long total = 0;
         long newBytes = 0;
         int newSegments = 0;
+        long lastOldId = 0;
         for (Segment segment : store.segments().list()) {
             total += segment.length();
             if (segment.maxSequence() > backlog.sequence) {
                 newBytes += segment.length();
                 newSegments++;
+            } else {
+                lastOldId = Math.max(lastOldId, segment.id());
             }
         }
-        boolean large = newSegments >= MAX_SEGMENTS
-                || newBytes >= Math.max(total / BYTES_DIVISOR, store.sizing().now());
+        long spareBytes = Math.max(total / BYTES_DIVISOR, store.sizing().now()) - newBytes;
         int earlierProcesses = store.manifestEditor().history().epochsAfter(backlog.sequence) - 1;
-        return (large && earlierProcesses >= MIN_PROCESSES)
+        return (earlierProcesses >= MIN_PROCESSES
+                        && (newSegments >= MAX_SEGMENTS || spareBytes <= 0 || blobsReach(spareBytes, lastOldId)))
                 || store.space().pressure() != DiskPressure.NONE
                 || (backlog.awaitsWindow && merges.untilAllowed() == 0);
+    }
+
+    /** Whether the blobs created after a segment have this total length. Both take their ids from one counter. */
+    private boolean blobsReach(long bytes, long segmentId) throws IOException {
+        long total = 0;
+        for (String name : directory.list()) {
+            if (total < bytes && BlobNames.parseBlob(name).orElse(0) > segmentId) {
+                try (ReadableFile file = directory.open(name)) {
+                    total += file.length();
+                } catch (IOException e) {
+                    logger.debug("could not read the length of " + name, e);
+                }
+            }
+        }
+        return total >= bytes;
     }
 
     /** Returns false if merges have to wait for their window. */

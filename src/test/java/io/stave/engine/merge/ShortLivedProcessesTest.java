@@ -1,15 +1,19 @@
 package io.stave.engine.merge;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
+import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.StaveException;
+import io.stave.WriteOptions;
 import io.stave.engine.Engine;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.image.KeydirImage;
 import io.stave.engine.io.RealDirectory;
@@ -21,8 +25,11 @@ import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
@@ -40,6 +47,7 @@ class ShortLivedProcessesTest {
 
     private static final Options OPTIONS =
             Options.defaults().durability(Durability.OS).mergePolicy(STALLED);
+    private static final Options BLOBS = OPTIONS.blobThreshold(1000).segmentLength(64 << 10);
     private static final int RUNS = 3 * CatchUp.MAX_SEGMENTS;
     private static final int VALUE_LENGTH = 25_000;
     private static final byte[] KEY = {1};
@@ -79,6 +87,60 @@ class ShortLivedProcessesTest {
         run(OPTIONS.segmentLength(256 << 10), CatchUp.MAX_SEGMENTS, VALUE_LENGTH);
 
         assertTrue(segments() <= 2 * CatchUp.MIN_PROCESSES, segments() + " segments");
+    }
+
+    /** Inline stores load their keydir only when a call waits for it. */
+    private Stave openWithoutLoading(Options options) throws IOException {
+        return Engine.open(RealDirectory.open(path), options, true);
+    }
+
+    private void createWithBlobAndImage() throws IOException {
+        try (Stave store = openWithoutLoading(BLOBS)) {
+            store.put(KEY, new byte[VALUE_LENGTH]);
+            StoreInternals.saveImage(store);
+        }
+    }
+
+    private int blobs() {
+        return path.toFile().list((parent, name) -> name.endsWith(".blob")).length;
+    }
+
+    @Test
+    void blobReplacedDuringTheKeydirLoadIsDeletedOnceNothingNeedsIt() throws IOException {
+        createWithBlobAndImage();
+        for (int run = 1; run <= 2; run++) { // the first finds the old blob in the image, the second in a hint
+            try (Stave store = openWithoutLoading(BLOBS)) {
+                assertEquals(Stave.NO_VERSION, store.putIfAbsent(KEY, new byte[VALUE_LENGTH]));
+                try (Snapshot before = store.snapshot()) {
+                    store.put(KEY, new byte[VALUE_LENGTH + run]);
+                    assertEquals(VALUE_LENGTH + run - 1, before.get(KEY).length);
+                }
+                assertFalse(StoreInternals.keydirLoad(store).isComplete());
+            }
+            assertEquals(1, blobs());
+        }
+    }
+
+    @Test
+    void deletedAndExpiredBlobsCountTowardsACatchUp() throws IOException {
+        createWithBlobAndImage();
+        Files.write(
+                path.resolve(CatchUp.NAME),
+                ByteBuffer.allocate(9).order(ByteOrder.LITTLE_ENDIAN).putLong(1).array());
+        for (byte run = 0; run <= CatchUp.MIN_PROCESSES; run++) {
+            try (Stave store = openWithoutLoading(BLOBS)) {
+                store.delete(new byte[] {run});
+                store.put(
+                        new byte[] {run, 0},
+                        new byte[VALUE_LENGTH],
+                        WriteOptions.defaults().expiry(Instant.EPOCH));
+            }
+        }
+        assertTrue(blobs() > CatchUp.MIN_PROCESSES);
+
+        Stave.open(path, BLOBS).close();
+
+        assertEquals(0, blobs());
     }
 
     @Test
