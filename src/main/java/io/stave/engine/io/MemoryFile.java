@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
-import java.nio.channels.FileChannel;
 import java.nio.channels.FileChannel.MapMode;
+import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -46,13 +47,14 @@ final class MemoryFile implements Closeable {
 
     private static final AtomicLong NEXT = new AtomicLong();
 
+    private final ReentrantLock lock = new ReentrantLock();
     private final MemoryPool spare = new MemoryPool();
     private final List<Path> directories;
 
     /** The store directory, where any leftover file must be ours. Null if it is not a candidate. */
     private final @Nullable Path own;
 
-    /** The open backing file. Guarded by this, as are the next three fields. */
+    /** The open backing file. Guarded by the lock, as are the next three fields. */
     private @Nullable FileChannel channel;
 
     private volatile Path file; // also read without the lock, for messages
@@ -118,12 +120,15 @@ final class MemoryFile implements Closeable {
     /** Once the file is open, pages are touched outside the lock, so that the slowest step runs in parallel. */
     private MemoryRegion map(int bytes) throws IOException {
         MemoryRegion region;
-        synchronized (this) {
+        lock.lock();
+        try {
             FileChannel open = channel;
             if (open == null || !open.isOpen()) {
                 return mapInFirstUsable(bytes);
             }
             region = mapIn(open, bytes);
+        } finally {
+            lock.unlock();
         }
         return prepared(region, bytes);
     }
@@ -248,9 +253,14 @@ final class MemoryFile implements Closeable {
      * Closes the file and frees pooled memory. Live allocations stay valid, and the next allocation opens a new file.
      */
     @Override
-    public synchronized void close() throws IOException {
-        spare.close();
-        closeFile();
+    public void close() throws IOException {
+        lock.lock();
+        try {
+            spare.close();
+            closeFile();
+        } finally {
+            lock.unlock();
+        }
     }
 
     private void closeFile() throws IOException {

@@ -4,6 +4,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel.MapMode;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,10 +28,11 @@ final class OverwriteWindow implements Closeable {
     private static final boolean FSYNC_COVERS_MAPPINGS =
             System.getProperty("os.name", "").startsWith("Linux");
 
+    private final ReentrantLock lock = new ReentrantLock();
     private final NamedFile file;
     private final PositionalChannel channel;
 
-    // Guarded by this.
+    // Guarded by the lock.
     private @Nullable Mapping mapping;
     private long start;
     private boolean disabled = !FSYNC_COVERS_MAPPINGS;
@@ -41,14 +43,19 @@ final class OverwriteWindow implements Closeable {
     }
 
     /** Overwrites existing bytes with the buffer's remaining content. */
-    synchronized void write(ByteBuffer source, long position) throws IOException {
-        long at = position;
-        while (source.hasRemaining() && !disabled) {
-            int stored = store(source, at);
-            source.position(source.position() + stored);
-            at += stored;
+    void write(ByteBuffer source, long position) throws IOException {
+        lock.lock();
+        try {
+            long at = position;
+            while (source.hasRemaining() && !disabled) {
+                int stored = store(source, at);
+                source.position(source.position() + stored);
+                at += stored;
+            }
+            channel.write(source, at);
+        } finally {
+            lock.unlock();
         }
-        channel.write(source, at);
     }
 
     /**
@@ -125,8 +132,13 @@ final class OverwriteWindow implements Closeable {
     }
 
     @Override
-    public synchronized void close() {
-        disabled = true;
-        release();
+    public void close() {
+        lock.lock();
+        try {
+            disabled = true;
+            release();
+        } finally {
+            lock.unlock();
+        }
     }
 }

@@ -15,10 +15,12 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +49,9 @@ final class ProcessLock implements Closeable {
     private final PinnedDirectory directory;
     private final String name;
 
-    // Guarded by the monitor of the key.
+    private final ReentrantLock lock = new ReentrantLock();
+
+    // Guarded by the lock.
     private AsynchronousFileChannel channel;
     private @Nullable Object fileKey;
     private @Nullable Regions regions;
@@ -108,20 +112,36 @@ final class ProcessLock implements Closeable {
         }
     }
 
-    /**
-     * Identifies a lock file. The interned key is its monitor: with a global one, a hung disk would block all stores.
-     */
+    /** Identifies a lock file. Interned for {@link #exclusively}. */
     private static String key(PinnedDirectory directory, String name) throws IOException {
         Object directoryKey = directory.fileKey("");
         return ((directoryKey == null ? directory.path().toRealPath() : directoryKey) + "/" + name).intern();
     }
 
+    /**
+     * Runs system calls that open or close a descriptor of the lock file. Only the monitor of an interned string is
+     * shared with copies of this library in other class loaders, and a global one would let a hung disk block all
+     * stores. The operation must not park, which would pin a virtual thread, so the directory is entered first.
+     */
+    private static <T> T exclusively(
+            String key, PinnedDirectory directory, String name, PinnedDirectory.PathOperation<T> operation)
+            throws IOException {
+        return directory.use(name, file -> {
+            synchronized (key) {
+                return operation.with(file);
+            }
+        });
+    }
+
     /** Acquires the lock, or returns null if it is already held. */
     static @Nullable ProcessLock tryLock(PinnedDirectory directory, String name) throws IOException {
         String key = key(directory, name);
-        synchronized (key) {
-            return HELD.contains(key) ? null : tryLock(key, directory, name);
-        }
+        return exclusively(
+                        key,
+                        directory,
+                        name,
+                        file -> Optional.ofNullable(HELD.contains(key) ? null : tryLock(key, directory, name)))
+                .orElse(null);
     }
 
     private static @Nullable ProcessLock tryLock(String key, PinnedDirectory directory, String name)
@@ -152,9 +172,8 @@ final class ProcessLock implements Closeable {
      */
     static boolean isHeld(PinnedDirectory directory, String name) throws IOException {
         String key = key(directory, name);
-        synchronized (key) {
-            return HELD.contains(key) || directory.use(name, file -> isHeldElsewhere(key + " looked at", file));
-        }
+        return exclusively(
+                key, directory, name, file -> HELD.contains(key) || isHeldElsewhere(key + " looked at", file));
     }
 
     private static boolean isHeldElsewhere(String key, Path file) {
@@ -208,14 +227,18 @@ final class ProcessLock implements Closeable {
      * @throws LockLostException if another process holds it or has held it
      */
     void renew() throws IOException {
-        synchronized (key) {
+        lock.lock();
+        try {
             if (!channel.isOpen() || fileKey == null) {
                 return; // released, or on Windows, where locks are reliable and the file cannot be deleted
             }
             if (lossReason == null) {
                 Object present = directory.fileKey(name);
                 if (present == null) {
-                    lockNewFile();
+                    exclusively(key, directory, name, file -> {
+                        lockNewFile();
+                        return true;
+                    });
                 } else if (!present.equals(fileKey)) {
                     lossReason = "was deleted while this process had the store open, and has been recreated";
                 } else if (!reacquire()) {
@@ -226,6 +249,8 @@ final class ProcessLock implements Closeable {
             if (lossReason != null) {
                 throw new LockLostException(directory.path(), name + " " + lossReason);
             }
+        } finally {
+            lock.unlock();
         }
     }
 
@@ -286,17 +311,17 @@ final class ProcessLock implements Closeable {
 
     @Override
     public void close() throws IOException {
-        synchronized (key) {
-            if (!channel.isOpen()) {
-                return;
+        lock.lock();
+        try {
+            if (channel.isOpen()) {
+                exclusively(key, directory, name, file -> {
+                    HELD.remove(key);
+                    channel.close();
+                    return true;
+                });
             }
-            try {
-                channel.close();
-            } catch (IOException e) {
-                throw FileErrors.named(directory.path().resolve(name), e);
-            } finally {
-                HELD.remove(key);
-            }
+        } finally {
+            lock.unlock();
         }
     }
 }

@@ -17,6 +17,7 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Implements the contract of {@link StoreDirectory} for one directory under Windows' rules: an open file cannot be
@@ -31,12 +32,13 @@ final class WindowsFiles {
     private static final String MEMORY = "memory-";
     private static final String SUFFIX = ".tmp";
 
+    private final ReentrantLock lock = new ReentrantLock();
     private final Path directory;
 
-    /** Files that were renamed aside and could not be deleted yet. Guarded by this. */
+    /** Files that were renamed aside and could not be deleted yet. Guarded by the lock. */
     private final Set<Path> pending = new HashSet<>();
 
-    /** Whether {@link #pending} includes the files that earlier processes left. Guarded by this. */
+    /** Whether {@link #pending} includes the files that earlier processes left. Guarded by the lock. */
     private boolean scanned;
 
     WindowsFiles(Path directory) {
@@ -87,17 +89,25 @@ final class WindowsFiles {
         } catch (NoSuchFileException e) {
             return false;
         }
-        synchronized (this) {
+        lock.lock();
+        try {
             pending.add(aside);
             scanned = scanned || findLeftovers();
             deletePending();
+        } finally {
+            lock.unlock();
         }
         return true;
     }
 
     /** Deletes the files that are no longer mapped. The next writer takes over the rest. */
-    synchronized void deletePending() {
-        pending.removeIf(WindowsFiles::tryDelete);
+    void deletePending() {
+        lock.lock();
+        try {
+            pending.removeIf(WindowsFiles::tryDelete);
+        } finally {
+            lock.unlock();
+        }
     }
 
     private boolean findLeftovers() {

@@ -9,8 +9,7 @@ public final class CompactFiller implements KeydirFiller<CompactKeydir> {
     private final CompactKeydir keydir;
     private final StripeFiller[] stripes = new StripeFiller[CompactKeydir.stripes()];
 
-    // Guarded by this.
-    private boolean finished;
+    private volatile boolean finished;
 
     /** Creates an empty filler. The table allocator must outlive the keydir. */
     public CompactFiller(TableMemory memory) {
@@ -38,7 +37,7 @@ public final class CompactFiller implements KeydirFiller<CompactKeydir> {
     }
 
     @Override
-    public synchronized CompactKeydir finish() {
+    public CompactKeydir finish() {
         if (finished) {
             throw new IllegalStateException("the filler has finished");
         }
@@ -55,7 +54,7 @@ public final class CompactFiller implements KeydirFiller<CompactKeydir> {
     }
 
     @Override
-    public synchronized void close() {
+    public void close() {
         if (!finished) {
             finished = true;
             keydir.close();

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * <h2>Concurrency</h2>
  *
  * <pre>
- *   reader                                   writer, holding the stripe's monitor
+ *   reader                                   writer, holding the stripe's lock
  *   s = stamp (acquire); retry if odd        find the slot and the range to shift     (reads only)
  *   t = table                                stamp = odd, fence
  *   search t, copy the location              shift up to 64 slots, or write one

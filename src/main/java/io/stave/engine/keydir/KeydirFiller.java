@@ -35,7 +35,7 @@ public interface KeydirFiller<K extends KeyDirectory> extends AutoCloseable {
      */
     K finish();
 
-    /** Closes the keydir, unless {@link #finish} has returned it. */
+    /** Closes the keydir, unless {@link #finish} has returned it. Must not run concurrently with it. */
     @Override
     void close();
 }

@@ -73,7 +73,7 @@ final class SlotTable {
     /**
      * Returns the offset of the slot with this fingerprint, or the bitwise complement of its insertion point.
      *
-     * <p>This method and the slot accessors may be called without the monitor.
+     * <p>This method and the slot accessors may be called without the lock.
      */
     int search(long high, int low) {
         int at = home(high);

@@ -4,12 +4,13 @@ import java.io.UncheckedIOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stripe of a {@link CompactKeydir}: a table, a monitor for writers, and a seqlock stamp for readers. See that
- * class for the protocol.
+ * One stripe of a {@link CompactKeydir}: a table, a lock for writers, and a seqlock stamp for readers. See that class
+ * for the protocol.
  *
  * <p>While it is being filled, a stripe passes lookups and writes to its {@link StripeFiller}.
  */
@@ -43,9 +44,12 @@ final class Stripe {
         }
     }
 
+    /** Not a lock, since a resize maps memory and a visitor may read files. */
+    final ReentrantLock lock = new ReentrantLock();
+
     private final TableMemory memory;
 
-    // Written under the monitor, read without it.
+    // Written under the lock, read without it.
     private volatile SlotTable table = SlotTable.EMPTY;
     private volatile int count;
     private volatile long stamp; // odd during a write section
@@ -71,7 +75,7 @@ final class Stripe {
         return filler != null;
     }
 
-    // ---- readers, without the monitor
+    // ---- readers, without the lock
 
     boolean find(long high, int low, Location out) {
         if (filler != null) {
@@ -176,42 +180,57 @@ final class Stripe {
         return table.bytes();
     }
 
-    // ---- writers, holding the monitor
+    // ---- writers, holding the lock
 
-    synchronized boolean put(long high, int low, int segment, long packed, Location previous) {
-        if (filler != null) {
-            return filler.offer(high, low, RecordOrder.LIVE_PUT, segment, packed, true, previous);
+    boolean put(long high, int low, int segment, long packed, Location previous) {
+        lock.lock();
+        try {
+            if (filler != null) {
+                return filler.offer(high, low, RecordOrder.LIVE_PUT, segment, packed, true, previous);
+            }
+            SlotTable current = openTable();
+            int at = current.search(high, low);
+            if (at >= 0) {
+                previous.set(current.segment(at), current.packed(at));
+                overwrite(current, at, segment, packed, 0);
+                return true;
+            }
+            insert(~at, high, low, segment, packed, 0);
+            return false;
+        } finally {
+            lock.unlock();
         }
-        SlotTable current = openTable();
-        int at = current.search(high, low);
-        if (at >= 0) {
-            previous.set(current.segment(at), current.packed(at));
-            overwrite(current, at, segment, packed, 0);
+    }
+
+    boolean remove(long high, int low, Location previous) {
+        lock.lock();
+        try {
+            if (filler != null) {
+                // The saved table may hold the key.
+                return filler.offer(high, low, RecordOrder.LIVE_TOMBSTONE, 0, 0, true, previous);
+            }
+            int at = openTable().search(high, low);
+            if (at < 0) {
+                return false;
+            }
+            removeAt(at, high, low, previous);
             return true;
+        } finally {
+            lock.unlock();
         }
-        insert(~at, high, low, segment, packed, 0);
-        return false;
     }
 
-    synchronized boolean remove(long high, int low, Location previous) {
-        if (filler != null) {
-            // The saved table may hold the key.
-            return filler.offer(high, low, RecordOrder.LIVE_TOMBSTONE, 0, 0, true, previous);
+    boolean removeIf(long high, int low, int segment, int offset, Location previous) {
+        lock.lock();
+        try {
+            int at = loadedTable().search(high, low);
+            if (at < 0 || !pointsTo(table, at, segment, offset)) {
+                return false;
+            }
+            return remove(high, low, previous);
+        } finally {
+            lock.unlock();
         }
-        int at = openTable().search(high, low);
-        if (at < 0) {
-            return false;
-        }
-        removeAt(at, high, low, previous);
-        return true;
-    }
-
-    synchronized boolean removeIf(long high, int low, int segment, int offset, Location previous) {
-        int at = loadedTable().search(high, low);
-        if (at < 0 || !pointsTo(table, at, segment, offset)) {
-            return false;
-        }
-        return remove(high, low, previous);
     }
 
     private static boolean pointsTo(SlotTable current, int at, int segment, int offset) {
@@ -230,48 +249,78 @@ final class Stripe {
         count = count - 1;
     }
 
-    synchronized boolean replace(
-            long high, int low, int segment, int offset, int newSegment, int newOffset, int newLength) {
-        SlotTable current = loadedTable();
-        int at = current.search(high, low);
-        if (at < 0 || !pointsTo(current, at, segment, offset)) {
-            return false;
+    boolean replace(long high, int low, int segment, int offset, int newSegment, int newOffset, int newLength) {
+        lock.lock();
+        try {
+            SlotTable current = loadedTable();
+            int at = current.search(high, low);
+            if (at < 0 || !pointsTo(current, at, segment, offset)) {
+                return false;
+            }
+            overwrite(current, at, newSegment, Location.relocate(current.packed(at), newOffset, newLength), 0);
+            return true;
+        } finally {
+            lock.unlock();
         }
-        overwrite(current, at, newSegment, Location.relocate(current.packed(at), newOffset, newLength), 0);
-        return true;
     }
 
     /** Makes the table at least this large. */
-    synchronized void growTo(int slots) {
-        if (openTable().slots < slots) {
-            replaceTable(slots, Math.max(TableSizing.tail(slots), tail()));
+    void growTo(int slots) {
+        lock.lock();
+        try {
+            if (openTable().slots < slots) {
+                replaceTable(slots, Math.max(TableSizing.tail(slots), tail()));
+            }
+        } finally {
+            lock.unlock();
         }
     }
 
     /** Ends filling with this table. The caller retires the previous one. */
-    synchronized void filled(SlotTable loaded, int keys) {
-        beginChange();
-        table = loaded;
-        filler = null;
-        endChange();
-        count = keys;
+    void filled(SlotTable loaded, int keys) {
+        lock.lock();
+        try {
+            beginChange();
+            table = loaded;
+            filler = null;
+            endChange();
+            count = keys;
+        } finally {
+            lock.unlock();
+        }
     }
 
     /** As {@link CompactKeydir#copyTable}. */
-    synchronized @Nullable TableShape copyTo(ByteBuffer target) {
-        SlotTable current = loadedTable();
-        return current.copySlotsTo(target) ? new TableShape(count, current.slots, current.homes) : null;
+    @Nullable
+    TableShape copyTo(ByteBuffer target) {
+        lock.lock();
+        try {
+            SlotTable current = loadedTable();
+            return current.copySlotsTo(target) ? new TableShape(count, current.slots, current.homes) : null;
+        } finally {
+            lock.unlock();
+        }
     }
 
-    synchronized void forEach(int flags, Location into, Consumer<Location> visitor) {
-        loadedTable().forEach(flags, into, visitor);
+    void forEach(int flags, Location into, Consumer<Location> visitor) {
+        lock.lock();
+        try {
+            loadedTable().forEach(flags, into, visitor);
+        } finally {
+            lock.unlock();
+        }
     }
 
-    synchronized void close() {
-        SlotTable last = table;
-        table = SlotTable.CLOSED;
-        count = 0;
-        last.retire(memory);
+    void close() {
+        lock.lock();
+        try {
+            SlotTable last = table;
+            table = SlotTable.CLOSED;
+            count = 0;
+            last.retire(memory);
+        } finally {
+            lock.unlock();
+        }
     }
 
     private SlotTable loadedTable() {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * The state of one {@link Stripe} until it is loaded: its table then also holds tombstones and sequences, and may be
  * backed by a {@link SavedTable}. Each stripe finishes on its own, which bounds the memory of a load.
  *
- * <p>Thread-safe. Changes are made under the stripe's monitor.
+ * <p>Thread-safe. Changes are made under the stripe's lock.
  */
 public final class StripeFiller {
 
@@ -25,7 +25,7 @@ public final class StripeFiller {
     private @Nullable SavedTable saved;
     private Runnable awaitFinished = () -> {};
 
-    // Guarded by the stripe.
+    // Guarded by the stripe's lock.
     private int tombstones;
     private int expectedSlots;
 
@@ -54,8 +54,11 @@ public final class StripeFiller {
 
     /** Makes the next batch grow the table, so that the loading threads share that work. */
     public void expect(long keys) {
-        synchronized (stripe) {
+        stripe.lock.lock();
+        try {
             expectedSlots = slotsFor(keys);
+        } finally {
+            stripe.lock.unlock();
         }
     }
 
@@ -92,7 +95,8 @@ public final class StripeFiller {
 
     /** Offers a batch from a {@link CompactFeed}. */
     void offerAll(long[] batch, int count, Location superseded, RecordFeed.SupersededListener losses) {
-        synchronized (stripe) {
+        stripe.lock.lock();
+        try {
             if (isFinished()) {
                 throw new IllegalStateException("the filler has finished");
             }
@@ -107,6 +111,8 @@ public final class StripeFiller {
                     losses.onSuperseded(superseded);
                 }
             }
+        } finally {
+            stripe.lock.unlock();
         }
     }
 
@@ -145,7 +151,8 @@ public final class StripeFiller {
 
     /** Finishes with the offered records alone, dropping tombstones and sequences. Idempotent. */
     public void finish() {
-        synchronized (stripe) {
+        stripe.lock.lock();
+        try {
             SlotTable loaded = stripe.openTable();
             if (isFinished()) {
                 return;
@@ -158,11 +165,13 @@ public final class StripeFiller {
                 stripe.filled(compactCopy(loaded, live), live);
                 loaded.retire(memory);
             }
+        } finally {
+            stripe.lock.unlock();
         }
     }
 
     /**
-     * Finishes by combining the saved table with the offered records. It works on a copy of them outside the monitor:
+     * Finishes by combining the saved table with the offered records. It works on a copy of them outside the lock:
      * writes are spread over all stripes, so they would otherwise stall for most of the load.
      *
      * @param liveBytes receives, by segment handle, the bytes to add to those of the puts that were not superseded
@@ -172,25 +181,34 @@ public final class StripeFiller {
         Set<WrittenKey> since = new HashSet<>();
         Stripe draft = new Stripe(memory);
         SlotTable replayed;
-        synchronized (stripe) {
+        stripe.lock.lock();
+        try {
             SlotTable current = stripe.openTable();
             replayed = current.slots == 0
                     ? current
                     : current.copy(current.slots, current.slots - current.homes, true, true, memory);
             written = since;
+        } finally {
+            stripe.lock.unlock();
         }
         try {
             SavedTable.Restoration restoration = combine(replayed, draft);
-            synchronized (stripe) {
+            stripe.lock.lock();
+            try {
                 SlotTable current = stripe.openTable();
                 since.forEach(key -> catchUp(key, current, draft, restoration));
                 stripe.filled(draft.openTable(), draft.count());
                 draft.filled(current, 0); // to be retired below
                 restoration.reportLiveBytes(liveBytes);
+            } finally {
+                stripe.lock.unlock();
             }
         } finally {
-            synchronized (stripe) {
+            stripe.lock.lock();
+            try {
                 written = null;
+            } finally {
+                stripe.lock.unlock();
             }
             replayed.retire(memory);
             draft.close();

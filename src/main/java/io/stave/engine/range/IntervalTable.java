@@ -124,8 +124,8 @@ final class IntervalTable {
         boolean unused = lock.tryUnlockRead();
     }
 
-    /** Waits for accesses in progress and frees the memory. The lock is never released. */
-    synchronized void free() {
+    /** Waits for accesses in progress and frees the memory. The lock is never released. One thread at a time. */
+    void free() {
         if (!lock.isWriteLocked()) {
             long unused = lock.writeLock();
             for (int i = 0; i < chunks.size(); i++) { // allocates nothing, since the heap may be full

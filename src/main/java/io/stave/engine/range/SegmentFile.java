@@ -6,6 +6,7 @@ import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,7 @@ public final class SegmentFile implements ReadableFile {
     private final ReadPath reads;
     private final Segment segment;
     private final Replaced replaced;
+    private final ReentrantLock lock = new ReentrantLock();
     private volatile @Nullable ReadableFile fallback;
 
     /** Opens a segment that a merge has replaced, or throws. */
@@ -52,13 +54,18 @@ public final class SegmentFile implements ReadableFile {
         return fallback().read(target, position);
     }
 
-    private synchronized ReadableFile fallback() throws IOException {
-        ReadableFile open = fallback;
-        if (open == null) {
-            open = replaced.open(segment);
-            fallback = open;
+    private ReadableFile fallback() throws IOException {
+        lock.lock();
+        try {
+            ReadableFile open = fallback;
+            if (open == null) {
+                open = replaced.open(segment);
+                fallback = open;
+            }
+            return open;
+        } finally {
+            lock.unlock();
         }
-        return open;
     }
 
     /** Not supported, because the segment is already mapped. */

@@ -11,6 +11,7 @@ import io.stave.engine.segments.SegmentHint;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,8 +28,9 @@ final class SegmentKeys {
 
     private volatile Segment segment;
     private final ReadableFile file;
+    private final ReentrantLock lock = new ReentrantLock();
 
-    // Guarded by this.
+    // Guarded by the lock.
     private final List<SortedRecords> runs = new ArrayList<>();
     private long end = SegmentHeader.LENGTH;
     private @Nullable CorruptionException damage;
@@ -53,13 +55,18 @@ final class SegmentKeys {
      * @param evenIfDamaged whether keys after a corrupt record may be omitted
      * @throws CorruptionException if a record fails verification, which hides the keys after it
      */
-    synchronized void addTo(ScanWorkspace scan, long length, boolean evenIfDamaged) throws IOException {
-        sortUpTo(length, scan);
-        if (damage != null && !evenIfDamaged) {
-            throw damage;
-        }
-        for (SortedRecords run : runs) {
-            scan.addRecords(segment.handle(), file, run);
+    void addTo(ScanWorkspace scan, long length, boolean evenIfDamaged) throws IOException {
+        lock.lock();
+        try {
+            sortUpTo(length, scan);
+            if (damage != null && !evenIfDamaged) {
+                throw damage;
+            }
+            for (SortedRecords run : runs) {
+                scan.addRecords(segment.handle(), file, run);
+            }
+        } finally {
+            lock.unlock();
         }
     }
 
@@ -74,43 +81,58 @@ final class SegmentKeys {
     }
 
     /** Reuses the runs that the store has sorted for the first {@code length} bytes of the same active segment. */
-    synchronized void startFrom(SegmentKeys store, long length, ScanWorkspace scan) throws IOException {
-        if (runs.isEmpty()) {
-            for (SortedRecords run : store.runsWithin(length, scan)) {
-                runs.add(run);
-                end = run.end();
+    void startFrom(SegmentKeys store, long length, ScanWorkspace scan) throws IOException {
+        lock.lock();
+        try {
+            if (runs.isEmpty()) {
+                for (SortedRecords run : store.runsWithin(length, scan)) {
+                    runs.add(run);
+                    end = run.end();
+                }
             }
+        } finally {
+            lock.unlock();
         }
     }
 
-    private synchronized List<SortedRecords> runsWithin(long length, ScanWorkspace scan) throws IOException {
+    private List<SortedRecords> runsWithin(long length, ScanWorkspace scan) throws IOException {
+        lock.lock();
         try {
-            sortUpTo(length, scan);
-        } catch (SegmentReplacedException e) {
-            return List.of(); // the snapshot still has the file
+            try {
+                sortUpTo(length, scan);
+            } catch (SegmentReplacedException e) {
+                return List.of(); // the snapshot still has the file
+            }
+            List<SortedRecords> within = new ArrayList<>(runs);
+            within.removeIf(run -> run.end() > length);
+            return within;
+        } finally {
+            lock.unlock();
         }
-        List<SortedRecords> within = new ArrayList<>(runs);
-        within.removeIf(run -> run.end() > length);
-        return within;
     }
 
     /** Reads the keys from a hint in the old, unsorted format, which is still smaller than the segment. */
-    synchronized void readUnsorted(SegmentHint hint, long length, ScanWorkspace scan) throws IOException {
-        if (end > SegmentHeader.LENGTH) {
-            return;
-        }
-        HintSorter sorter = new HintSorter();
-        boolean read = hint.tryRead(entry -> {
-            if (!sorter.add(entry)) {
-                addRun(sorter, length, scan);
-                boolean unused = sorter.add(entry);
+    void readUnsorted(SegmentHint hint, long length, ScanWorkspace scan) throws IOException {
+        lock.lock();
+        try {
+            if (end > SegmentHeader.LENGTH) {
+                return;
             }
-        });
-        if (read) {
-            addRun(sorter, length, scan);
-            end = length;
-        } else {
-            runs.clear();
+            HintSorter sorter = new HintSorter();
+            boolean read = hint.tryRead(entry -> {
+                if (!sorter.add(entry)) {
+                    addRun(sorter, length, scan);
+                    boolean unused = sorter.add(entry);
+                }
+            });
+            if (read) {
+                addRun(sorter, length, scan);
+                end = length;
+            } else {
+                runs.clear();
+            }
+        } finally {
+            lock.unlock();
         }
     }
 

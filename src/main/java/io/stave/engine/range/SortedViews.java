@@ -12,13 +12,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the {@link SortedView} of a store and its snapshots. It is built, and later rebuilt, in the background once
- * scans have spent about as much on avoidable seeks as the build costs. Thread-safe; the monitor is held during a
- * build.
+ * scans have spent about as much on avoidable seeks as the build costs. Thread-safe; the lock is held during a build.
  */
 public final class SortedViews {
 
@@ -34,6 +34,7 @@ public final class SortedViews {
     private final Supplier<List<Segment>> segments;
     private final StoreDirectory directory;
     private final @Nullable Scheduler scheduler;
+    private final ReentrantLock lock = new ReentrantLock();
     private final AtomicLong seeks = new AtomicLong();
     private final AtomicBoolean running = new AtomicBoolean();
     private volatile long cost = MIN_COST;
@@ -62,16 +63,21 @@ public final class SortedViews {
         }
     }
 
-    private synchronized void run() {
+    private void run() {
+        lock.lock();
         try {
-            if (!closed) {
-                rebuildIfDue();
+            try {
+                if (!closed) {
+                    rebuildIfDue();
+                }
+            } catch (RuntimeException | OutOfMemoryError e) {
+                seeks.set(0);
+                new StoreLog(directory.path()).debug("cannot build the sorted view; scans continue without it", e);
+            } finally {
+                running.set(false);
             }
-        } catch (RuntimeException | OutOfMemoryError e) {
-            seeks.set(0);
-            new StoreLog(directory.path()).debug("cannot build the sorted view; scans continue without it", e);
         } finally {
-            running.set(false);
+            lock.unlock();
         }
     }
 
@@ -106,10 +112,17 @@ public final class SortedViews {
         seeks.set(0);
     }
 
-    private synchronized void replace(SortedView next) {
-        SortedView previous = current;
-        current = next;
-        previous.intervals().free();
+    private void replace(SortedView next) {
+        lock.lock();
+        try {
+            SortedView previous = current;
+            current = next;
+            if (!previous.equals(SortedView.NONE)) { // shared by all stores
+                previous.intervals().free();
+            }
+        } finally {
+            lock.unlock();
+        }
     }
 
     /** Cancels a build, waits for it, and frees the view. Open cursors continue without it. */

@@ -298,7 +298,7 @@ class SortedViewTest {
         try {
             Background.await(() -> !usesView(store, directory) && gate.arrived() > 0);
             closer.start();
-            Background.await(() -> closer.getState() == Thread.State.BLOCKED);
+            Background.await(() -> Arrays.toString(closer.getStackTrace()).contains("SortedViews.replace"));
         } finally {
             gate.open();
         }

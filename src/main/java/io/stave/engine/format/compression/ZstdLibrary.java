@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.zip.DataFormatException;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,8 @@ public final class ZstdLibrary {
 
     /** Open stores that may have room for the library, which is shared by the process. Each is asked once. */
     private static final Queue<Lender> LENDERS = new ConcurrentLinkedQueue<>();
+
+    private static final ReentrantLock LOCK = new ReentrantLock();
 
     private static volatile boolean verified;
 
@@ -81,22 +84,27 @@ public final class ZstdLibrary {
         }
     }
 
-    private static synchronized void loadAndVerify(String reason, boolean forRead) {
+    private static void loadAndVerify(String reason, boolean forRead) {
+        LOCK.lock();
         try {
-            load(forRead);
-            roundTrip(StagingBuffers.LENGTH / 2);
-            roundTrip(StagingBuffers.LENGTH * 2);
-            noSpace = null;
-            verified = true;
-        } catch (LinkageError | DataFormatException e) {
-            // zstd-jni reports an IOException as this error, and keeps only its message.
-            if (e instanceof ExceptionInInitializerError && NoSpaceException.isNoSpace(e.getMessage())) {
-                noSpace = e.getMessage();
-                if (!forRead) {
-                    return;
+            try {
+                load(forRead);
+                roundTrip(StagingBuffers.LENGTH / 2);
+                roundTrip(StagingBuffers.LENGTH * 2);
+                noSpace = null;
+                verified = true;
+            } catch (LinkageError | DataFormatException e) {
+                // zstd-jni reports an IOException as this error, and keeps only its message.
+                if (e instanceof ExceptionInInitializerError && NoSpaceException.isNoSpace(e.getMessage())) {
+                    noSpace = e.getMessage();
+                    if (!forRead) {
+                        return;
+                    }
                 }
+                throw new CompressionUnavailableException(reason, e);
             }
-            throw new CompressionUnavailableException(reason, e);
+        } finally {
+            LOCK.unlock();
         }
     }
 

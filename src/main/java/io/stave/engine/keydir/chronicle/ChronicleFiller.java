@@ -12,8 +12,7 @@ final class ChronicleFiller implements KeydirFiller<ChronicleKeydir> {
     private final ChronicleShard[] shards;
     private final ChronicleKeydir keydir;
 
-    // Guarded by this.
-    private boolean finished;
+    private volatile boolean finished;
 
     ChronicleFiller(MapAllocator maps) {
         shards = ChronicleKeydir.create(maps);
@@ -67,7 +66,7 @@ final class ChronicleFiller implements KeydirFiller<ChronicleKeydir> {
     }
 
     @Override
-    public synchronized ChronicleKeydir finish() {
+    public ChronicleKeydir finish() {
         if (finished) {
             throw new IllegalStateException("the filler has finished");
         }
@@ -84,7 +83,7 @@ final class ChronicleFiller implements KeydirFiller<ChronicleKeydir> {
     }
 
     @Override
-    public synchronized void close() {
+    public void close() {
         if (!finished) {
             finished = true;
             keydir.close();

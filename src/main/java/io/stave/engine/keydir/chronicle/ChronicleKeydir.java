@@ -12,14 +12,14 @@ import java.util.function.Consumer;
  * <h2>Concurrency</h2>
  *
  * <pre>
- *   reader                          writer, holding the shard's monitor
+ *   reader                          writer, holding the shard's lock
  *   m = map, read once              look up; if full, copy to a larger map, publish it, retire the old one
  *   look up in m                    put or remove
  * </pre>
  *
- * <p><b>Readers</b> take no monitor. Chronicle Map holds a read-write spin lock on the key's map segment while an entry
- * is read or changed. As with the compact keydir's seqlock, readers wait only for a copy of a few bytes, never for a
- * system call, a resize or a slow reader (I11).
+ * <p><b>Readers</b> do not take that lock. Chronicle Map holds a read-write spin lock on the key's map segment while an
+ * entry is read or changed. As with the compact keydir's seqlock, readers wait only for a copy of a few bytes, never
+ * for a system call, a resize or a slow reader (I11).
  *
  * <p><b>Resizing</b> copies the map before it runs out of entries or key space. The old map is immutable from the start
  * of the copy, and no write is acknowledged until the new map is published, so a read of the old map linearizes before

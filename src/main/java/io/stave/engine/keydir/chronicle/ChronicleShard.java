@@ -4,23 +4,25 @@ import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.keydir.RecordOrder;
 import java.util.Objects;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One shard of a {@link ChronicleKeydir}: a map and a monitor for its writers. See that class for the protocol. */
+/** One shard of a {@link ChronicleKeydir}: a map and a lock for its writers. See that class for the protocol. */
 final class ChronicleShard {
 
     /** The maximum number of times that a prematurely full map is doubled before the operation fails. */
     private static final int MAX_DOUBLINGS = 16;
 
+    private final ReentrantLock lock = new ReentrantLock();
     private final MapAllocator maps;
 
-    // Written under the monitor, read without it.
+    // Written under the lock, read without it.
     private volatile @Nullable OffHeapMap offHeap; // null while there are no keys, and after close
     private volatile int count;
     private volatile boolean closed;
 
-    // Guarded by this.
+    // Guarded by the lock.
     private boolean filling = true;
     private long keyBytes;
     private int tombstones;
@@ -30,7 +32,7 @@ final class ChronicleShard {
         this.maps = maps;
     }
 
-    // ---- readers, without the monitor
+    // ---- readers, without the lock
 
     boolean find(Key key, Location out) {
         OffHeapMap current = offHeap; // read once; a replacement has the same or newer content
@@ -60,124 +62,174 @@ final class ChronicleShard {
         return current == null ? 0 : current.bytes;
     }
 
-    // ---- writers, holding the monitor
+    // ---- writers, holding the lock
 
-    synchronized boolean put(Key key, int segment, long packed, Location previous) {
-        Probe probe = Probe.of(key);
-        boolean there = lookUp(probe);
-        int oldSegment = probe.value.segment;
-        long oldPacked = probe.value.packed;
-        set(probe, there, segment, packed, 0);
-        if (there) {
-            previous.set(oldSegment, oldPacked);
+    boolean put(Key key, int segment, long packed, Location previous) {
+        lock.lock();
+        try {
+            Probe probe = Probe.of(key);
+            boolean there = lookUp(probe);
+            int oldSegment = probe.value.segment;
+            long oldPacked = probe.value.packed;
+            set(probe, there, segment, packed, 0);
+            if (there) {
+                previous.set(oldSegment, oldPacked);
+            }
+            return there;
+        } finally {
+            lock.unlock();
         }
-        return there;
     }
 
-    synchronized boolean remove(Key key, Location previous) {
-        Probe probe = Probe.of(key);
-        if (!lookUp(probe)) {
-            return false;
+    boolean remove(Key key, Location previous) {
+        lock.lock();
+        try {
+            Probe probe = Probe.of(key);
+            if (!lookUp(probe)) {
+                return false;
+            }
+            remove(probe, previous);
+            return true;
+        } finally {
+            lock.unlock();
         }
-        remove(probe, previous);
-        return true;
     }
 
-    synchronized boolean removeIf(Key key, int segment, int offset, Location previous) {
-        Probe probe = Probe.of(key);
-        if (!lookUp(probe) || !pointsTo(probe.value, segment, offset)) {
-            return false;
+    boolean removeIf(Key key, int segment, int offset, Location previous) {
+        lock.lock();
+        try {
+            Probe probe = Probe.of(key);
+            if (!lookUp(probe) || !pointsTo(probe.value, segment, offset)) {
+                return false;
+            }
+            return remove(key, previous);
+        } finally {
+            lock.unlock();
         }
-        return remove(key, previous);
     }
 
-    synchronized boolean replace(Key key, int segment, int offset, int newSegment, int newOffset, int newLength) {
-        Probe probe = Probe.of(key);
-        if (!lookUp(probe) || !pointsTo(probe.value, segment, offset)) {
-            return false;
+    boolean replace(Key key, int segment, int offset, int newSegment, int newOffset, int newLength) {
+        lock.lock();
+        try {
+            Probe probe = Probe.of(key);
+            if (!lookUp(probe) || !pointsTo(probe.value, segment, offset)) {
+                return false;
+            }
+            set(
+                    probe,
+                    true,
+                    newSegment,
+                    Location.relocate(probe.value.packed, newOffset, newLength),
+                    probe.value.order);
+            return true;
+        } finally {
+            lock.unlock();
         }
-        set(probe, true, newSegment, Location.relocate(probe.value.packed, newOffset, newLength), probe.value.order);
-        return true;
     }
 
     /** See {@link io.stave.engine.keydir.RecordFeed#offer}. {@code order} is a {@link RecordOrder}. */
-    synchronized boolean offer(Key key, long order, int segment, long packed, Location superseded) {
-        if (!filling) {
-            throw new IllegalStateException("the filler has finished");
-        }
-        OffHeapMap current = offHeap;
-        if (current != null && current.capacity.entries() < expected) {
-            OffHeapMap unused = rebuild(current, current.capacity.atLeast(expected), true);
-        }
+    boolean offer(Key key, long order, int segment, long packed, Location superseded) {
+        lock.lock();
+        try {
+            if (!filling) {
+                throw new IllegalStateException("the filler has finished");
+            }
+            OffHeapMap current = offHeap;
+            if (current != null && current.capacity.entries() < expected) {
+                OffHeapMap unused = rebuild(current, current.capacity.atLeast(expected), true);
+            }
 
-        Probe probe = Probe.of(key);
-        MapValue present = probe.value;
-        if (!lookUp(probe)) {
-            set(probe, false, segment, packed, order);
-            tombstones += RecordOrder.tombstones(order);
-            return false;
+            Probe probe = Probe.of(key);
+            MapValue present = probe.value;
+            if (!lookUp(probe)) {
+                set(probe, false, segment, packed, order);
+                tombstones += RecordOrder.tombstones(order);
+                return false;
+            }
+            int newer = RecordOrder.compare(order, segment, packed, present.order, present.segment, present.packed);
+            if (newer <= 0) {
+                superseded.set(segment, packed);
+                return newer < 0 && !RecordOrder.isTombstone(order);
+            }
+            superseded.set(present.segment, present.packed);
+            boolean lost = !present.isTombstone();
+            tombstones += RecordOrder.tombstones(order) - (lost ? 0 : 1);
+            set(probe, true, segment, packed, order);
+            return lost;
+        } finally {
+            lock.unlock();
         }
-        int newer = RecordOrder.compare(order, segment, packed, present.order, present.segment, present.packed);
-        if (newer <= 0) {
-            superseded.set(segment, packed);
-            return newer < 0 && !RecordOrder.isTombstone(order);
-        }
-        superseded.set(present.segment, present.packed);
-        boolean lost = !present.isTombstone();
-        tombstones += RecordOrder.tombstones(order) - (lost ? 0 : 1);
-        set(probe, true, segment, packed, order);
-        return lost;
     }
 
-    synchronized void forEach(int flags, Consumer<Location> visitor) {
-        ensureOpen();
-        OffHeapMap current = offHeap;
-        if (current != null) {
-            Location location = new Location();
-            current.forEach(place -> {
-                location.set(place.segment, place.packed);
-                if ((location.flags & flags) != 0) {
-                    visitor.accept(location);
-                }
-            });
+    void forEach(int flags, Consumer<Location> visitor) {
+        lock.lock();
+        try {
+            ensureOpen();
+            OffHeapMap current = offHeap;
+            if (current != null) {
+                Location location = new Location();
+                current.forEach(place -> {
+                    location.set(place.segment, place.packed);
+                    if ((location.flags & flags) != 0) {
+                        visitor.accept(location);
+                    }
+                });
+            }
+        } finally {
+            lock.unlock();
         }
     }
 
     /** The next offer makes room for {@code keys} keys. */
-    synchronized void expect(long keys) {
-        expected = keys;
+    void expect(long keys) {
+        lock.lock();
+        try {
+            expected = keys;
+        } finally {
+            lock.unlock();
+        }
     }
 
     /** Finishes filling: drops tombstones, and shrinks the map if it is oversized. */
-    synchronized void finish() {
-        ensureOpen();
-        OffHeapMap current = offHeap;
-        if (current == null) {
+    void finish() {
+        lock.lock();
+        try {
+            ensureOpen();
+            OffHeapMap current = offHeap;
+            if (current == null) {
+                filling = false;
+                return;
+            }
+            int live = count - tombstones;
+            if (live == 0) {
+                offHeap = null;
+                maps.retire(current);
+                keyBytes = 0;
+            } else if (tombstones > 0 || current.capacity.isSparse(live)) {
+                OffHeapMap unused = rebuild(
+                        current, MapCapacity.withHeadroom(live, Math.max(live, keyBytes * live / count)), false);
+            }
+            count = live;
+            tombstones = 0;
+            expected = 0;
             filling = false;
-            return;
+        } finally {
+            lock.unlock();
         }
-        int live = count - tombstones;
-        if (live == 0) {
-            offHeap = null;
-            maps.retire(current);
-            keyBytes = 0;
-        } else if (tombstones > 0 || current.capacity.isSparse(live)) {
-            OffHeapMap unused =
-                    rebuild(current, MapCapacity.withHeadroom(live, Math.max(live, keyBytes * live / count)), false);
-        }
-        count = live;
-        tombstones = 0;
-        expected = 0;
-        filling = false;
     }
 
-    synchronized void close() {
-        OffHeapMap last = offHeap;
-        closed = true;
-        offHeap = null;
-        count = 0;
-        if (last != null) {
-            maps.retire(last);
+    void close() {
+        lock.lock();
+        try {
+            OffHeapMap last = offHeap;
+            closed = true;
+            offHeap = null;
+            count = 0;
+            if (last != null) {
+                maps.retire(last);
+            }
+        } finally {
+            lock.unlock();
         }
     }
 
