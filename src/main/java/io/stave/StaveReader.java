@@ -59,7 +59,8 @@ public interface StaveReader extends AutoCloseable, ReadView {
     Entry getEntry(ByteBuffer key);
 
     /**
-     * Passes the value of a key to {@code reader} as a zero-copy view of the mapped file, after verifying it. The view
+     * Passes the value of a key to {@code reader}, after verifying it. From Java 22 on, that is a zero-copy view of the
+     * mapped file, unless the value is compressed, a blob or not cached. Earlier versions pass a copy. The view
      * stays valid until {@code reader} returns, despite concurrent writes, deletes and merges. Until then, obsolete
      * disk space and memory cannot be freed, so {@code reader} should return quickly. It may call any method of the
      * store except {@link #close()}.

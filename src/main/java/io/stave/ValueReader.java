@@ -4,7 +4,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A callback that {@link Stave#read(byte[], ValueReader)} invokes with a zero-copy view of a value in the mapped file.
+ * A callback that {@link Stave#read(byte[], ValueReader)} invokes with a value: from Java 22 on, usually a zero-copy
+ * view of the mapped file, and otherwise a copy.
  *
  * @param <R> the result type
  * @since 0.1

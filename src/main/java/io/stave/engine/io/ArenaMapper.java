@@ -137,6 +137,11 @@ final class ArenaMapper implements Mapper {
         }
 
         @Override
+        public boolean canLend() {
+            return true;
+        }
+
+        @Override
         public ByteBuffer lend(int offset, int length) {
             int seen;
             do {

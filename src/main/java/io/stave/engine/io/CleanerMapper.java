@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Maps files on Java 17 to 21 and unmaps them with {@code Unsafe.invokeCleaner}, which prints no warning on those
- * versions. A use after unmap crashes the JVM, so a mapping whose memory was ever exposed to application code is left
- * to the garbage collector (I9).
+ * versions. A use after unmap crashes the JVM, so these mappings are never lent to application code (I9).
  */
 final class CleanerMapper implements Mapper {
 
@@ -46,8 +45,7 @@ final class CleanerMapper implements Mapper {
 
     @Override
     public Mapping map(FileChannel channel, MapMode mode, long position, long length) throws IOException {
-        Mapping mapping = new CleanerMapping(channel.map(mode, position, length));
-        return WindowsFiles.IS_WINDOWS ? new CopyingMapping(mapping) : mapping;
+        return new CleanerMapping(channel.map(mode, position, length));
     }
 
     private void free(ByteBuffer memory) {
@@ -61,14 +59,9 @@ final class CleanerMapper implements Mapper {
         }
     }
 
-    /**
-     * Lending is on the read path, so it takes no lock. It sets {@code lent} and then reads {@code buffer}, while
-     * releasing clears {@code buffer} and then reads {@code lent}. At least one of the two sees the other's write.
-     */
     private final class CleanerMapping implements Mapping {
         private final int length;
         private volatile @Nullable ByteBuffer buffer;
-        private volatile boolean lent;
 
         CleanerMapping(ByteBuffer buffer) {
             this.length = buffer.capacity();
@@ -90,23 +83,11 @@ final class CleanerMapper implements Mapper {
         }
 
         @Override
-        public ByteBuffer lend(int offset, int length) {
-            if (!lent) {
-                lent = true;
-            }
-            return buffer().slice(offset, length).asReadOnlyBuffer();
-        }
-
-        /** Does nothing: a mapping that was ever lent out is left to the garbage collector. */
-        @Override
-        public void endLoan() {}
-
-        @Override
-        public synchronized void release() {
+        public void release() {
             ByteBuffer held = buffer;
             buffer = null;
-            if (held != null && !lent) {
-                free(held);
+            if (held != null) {
+                free(held); // a cleaner runs only once, even if two threads get here
             }
         }
     }

@@ -39,6 +39,11 @@ final class FileMapping implements Mapping {
     }
 
     @Override
+    public boolean canLend() {
+        return memory.canLend();
+    }
+
+    @Override
     public ByteBuffer lend(int offset, int length) {
         return memory.lend(offset, length);
     }

@@ -22,16 +22,22 @@ public interface Mapping {
     int length();
 
     /**
-     * Lends a read-only, big-endian view to application code. Unmapping is deferred until {@link #endLoan()}.
-     *
-     * <p>The borrower may keep the view too long. On Java 17 to 21 a late access would crash the JVM, so
-     * {@link #release()} leaves a mapping that was ever lent out to the garbage collector. On Java 22 and later, a late
-     * access throws {@link IllegalStateException}.
+     * Whether application code may be given a view of this memory. It may keep a view too long, so a late access must
+     * throw instead of crashing the JVM (I9), which takes Java 22.
+     */
+    default boolean canLend() {
+        return false;
+    }
+
+    /**
+     * Lends a read-only, big-endian view, if this {@link #canLend}. Unmapping is deferred until {@link #endLoan()}.
      *
      * @throws IllegalStateException if the mapping was released
      * @throws IndexOutOfBoundsException if the range is outside the mapping
      */
-    ByteBuffer lend(int offset, int length);
+    default ByteBuffer lend(int offset, int length) {
+        throw new UnsupportedOperationException("this memory cannot be lent");
+    }
 
     /**
      * Whether a range is in the page cache, so that reading it will not block on the disk. The result may be stale
@@ -76,11 +82,8 @@ public interface Mapping {
     }
 
     /** Ends a loan. Must be called exactly once per {@link #lend}. Ending the last loan frees a released mapping. */
-    void endLoan();
+    default void endLoan() {}
 
-    /**
-     * Frees the memory now, or when the last loan ends. Where freeing lent memory is unsafe, the garbage collector
-     * frees it once no view is reachable. Idempotent. No thread may still be using {@link #buffer()}.
-     */
+    /** Frees the memory now, or when the last loan ends. Idempotent. No thread may still be using {@link #buffer()}. */
     void release();
 }

@@ -3,7 +3,6 @@ package io.stave.engine.io;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayDeque;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -71,9 +70,9 @@ final class MemoryPool {
         return new Allocation(region, bytes);
     }
 
-    private synchronized void giveBack(MemoryRegion region, boolean again) {
+    private synchronized void giveBack(MemoryRegion region) {
         usedBytes -= region.touched();
-        if (!again || closed) {
+        if (closed) {
             region.mapping().release();
             return;
         }
@@ -105,7 +104,6 @@ final class MemoryPool {
         private final MemoryRegion region;
         private final int length;
         private volatile @Nullable ByteBuffer buffer;
-        private boolean lent;
 
         Allocation(MemoryRegion region, int length) {
             this.region = region;
@@ -127,24 +125,11 @@ final class MemoryPool {
             return length;
         }
 
-        /** Memory that was ever lent out is not pooled, since the borrower may hold on to it indefinitely. */
-        @Override
-        public synchronized ByteBuffer lend(int offset, int count) {
-            Objects.checkFromIndexSize(offset, count, buffer().capacity());
-            lent = true;
-            return region.mapping().lend(offset, count);
-        }
-
-        @Override
-        public void endLoan() {
-            region.mapping().endLoan();
-        }
-
         @Override
         public synchronized void release() {
             if (buffer != null) {
                 buffer = null;
-                MemoryPool.this.giveBack(region, !lent);
+                MemoryPool.this.giveBack(region);
             }
         }
     }

@@ -208,8 +208,8 @@ public final class RecordReader {
     }
 
     /**
-     * Verifies a record and returns a zero-copy view of its value, which pins the mapping until the loan is closed. A
-     * compressed value is returned as a copy. Throws like {@link #value}.
+     * Verifies a record and returns a zero-copy view of its value, which pins the mapping until the loan is closed.
+     * Returns a copy if the value is compressed or the mapping cannot be lent. Throws like {@link #value}.
      */
     public Loan lend(Segment segment, int offset, int length, byte[] key, int keyOffset, int keyLength) {
         return lend(segment, offset, length, null, key, keyOffset, keyLength);
@@ -224,15 +224,15 @@ public final class RecordReader {
             byte[] key,
             int keyOffset,
             int keyLength) {
-        if (fetched == null) {
-            verify(segment, offset, length, key, keyOffset, keyLength);
-        }
-        if (fetched != null || compressed) {
-            byte[] value = value(segment, offset, length, fetched, key, keyOffset, keyLength);
-            return new Loan(ByteBuffer.wrap(value).asReadOnlyBuffer(), sequence, null);
-        }
         Mapping lender = segment.mapping();
-        return new Loan(lender.lend(offset + headLength, length - headLength), sequence, lender);
+        if (fetched == null && lender.canLend()) {
+            verify(segment, offset, length, key, keyOffset, keyLength);
+            if (!compressed) {
+                return new Loan(lender.lend(offset + headLength, length - headLength), sequence, lender);
+            }
+        }
+        byte[] value = value(segment, offset, length, fetched, key, keyOffset, keyLength);
+        return new Loan(ByteBuffer.wrap(value).asReadOnlyBuffer(), sequence, null);
     }
 
     /**

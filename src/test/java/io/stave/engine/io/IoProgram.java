@@ -166,33 +166,24 @@ final class IoProgram {
         checkMapped(false, "still mapped after its release");
     }
 
-    /**
-     * On newer JDKs, lent memory is freed when returned and a late access throws; on older ones it is garbage
-     * collected.
-     */
+    /** Only newer JDKs lend memory. It is freed when returned, and a late access throws. */
     private static void checkBorrowedSliceAfterRelease(StoreDirectory directory) throws Exception {
         Mapping mapping = map(directory);
+        check(mapping.canLend() == Runtime.version().feature() >= NEWER, "lending depends on the JDK");
+        if (!mapping.canLend()) {
+            mapping.release();
+            return;
+        }
         ByteBuffer lent = mapping.lend(2, 5);
         mapping.release();
         checkMapped(true, "unmapped while lent");
         check(lent.get(0) == '2', "the borrowed slice is unreadable");
         refusesToLend(mapping);
         mapping.endLoan();
-        if (Runtime.version().feature() >= NEWER) {
-            checkMapped(false, "still mapped although given back and released");
-            refusesToRead(lent);
-            refusesToLend(mapping);
-            checkNothingWaits();
-            return;
-        }
-        check(lent.get(0) == '2', "late access to a borrowed slice");
-        checkMapped(true, "unmapped although it may be read late");
-        lent = ByteBuffer.allocate(0);
-        for (int i = 0; i < 3_000 && isMapped(); i++) {
-            System.gc();
-            Thread.sleep(20);
-        }
-        checkMapped(false, "never collected");
+        checkMapped(false, "still mapped although given back and released");
+        refusesToRead(lent);
+        refusesToLend(mapping);
+        checkNothingWaits();
     }
 
     private static void refusesToLend(Mapping mapping) {

@@ -40,14 +40,6 @@ class MemoryPoolTest {
         }
 
         @Override
-        public ByteBuffer lend(int offset, int length) {
-            return bytes.slice(offset, length);
-        }
-
-        @Override
-        public void endLoan() {}
-
-        @Override
         public void release() {
             mapped--;
         }
@@ -111,11 +103,7 @@ class MemoryPoolTest {
     }
 
     @Test
-    void borrowedRegionIsNotPooledAndDoubleReleasePoolsOnce() {
-        Mapping lent = lend(MIB, MIB);
-        assertEquals(10, lent.lend(5, 10).remaining());
-        lent.release();
-        assertEquals(0, mapped);
+    void doubleReleasePoolsOnce() {
         Mapping other = lend(MIB, MIB);
         other.release();
         other.release();

@@ -58,6 +58,11 @@ final class SimulatedMapping implements Mapping {
     }
 
     @Override
+    public boolean canLend() {
+        return true;
+    }
+
+    @Override
     public ByteBuffer lend(int offset, int length) {
         synchronized (directory) {
             ByteBuffer part = buffer().slice(offset, length);

@@ -22,13 +22,10 @@ class SimulatedMappingTest extends MappingContract {
         try (ReadableFile file = directory.open("a")) {
             for (Mapping mapping : List.of(file.map(100), directory.allocate(100))) {
                 ByteBuffer kept = mapping.buffer();
-                ByteBuffer lent = mapping.lend(10, 8);
                 mapping.release();
-                mapping.endLoan();
                 for (int i = 0; i < 100; i++) {
                     assertEquals(SimulatedMapping.POISON, kept.get(i));
                 }
-                assertEquals(SimulatedMapping.POISON, lent.get(7));
             }
         }
     }

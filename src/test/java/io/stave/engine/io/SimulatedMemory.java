@@ -96,15 +96,6 @@ final class SimulatedMemory implements Mapping {
     }
 
     @Override
-    public ByteBuffer lend(int offset, int length) {
-        return buffer().slice(offset, length).asReadOnlyBuffer();
-    }
-
-    /** Keydir memory is only lent briefly, for a test to inspect. */
-    @Override
-    public void endLoan() {}
-
-    @Override
     public void release() {
         synchronized (directory) {
             if (buffer == null) {

@@ -6,9 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.channels.FileChannel.MapMode;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -49,20 +46,5 @@ class WindowsFilesTest {
         WindowsFiles.rename(source, target);
         assertEquals("new", Files.readString(target));
         assertThrows(NoSuchFileException.class, () -> WindowsFiles.rename(source, target));
-    }
-
-    @Test
-    void borrowedCopyStaysReadableAfterUnmap() throws IOException {
-        try (FileChannel file = FileChannel.open(Files.write(path.resolve("file"), new byte[] {1, 2, 3}))) {
-            Mapping mapping = new CopyingMapping(Mapper.BEST.map(file, MapMode.READ_ONLY, 0, 3));
-            ByteBuffer lent = mapping.lend(1, 2);
-            mapping.endLoan();
-            mapping.release();
-
-            assertFalse(lent.isDirect());
-            assertTrue(lent.isReadOnly());
-            assertEquals(ByteBuffer.wrap(new byte[] {2, 3}), lent);
-            assertThrows(IllegalStateException.class, () -> mapping.lend(1, 2));
-        }
     }
 }

@@ -72,14 +72,6 @@ class ColdReadsTest {
         }
 
         @Override
-        public ByteBuffer lend(int offset, int length) {
-            throw new AssertionError("unexpected access to the mapping");
-        }
-
-        @Override
-        public void endLoan() {}
-
-        @Override
         public void release() {}
     }
 

@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.ReadOnlyBufferException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -35,6 +36,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class ReadPathTest {
@@ -170,12 +173,14 @@ class ReadPathTest {
     @Test
     void slowReadCallbackBlocksNoOtherOperation() throws Exception {
         store.put(KEY, VALUE);
+        AtomicBoolean entered = new AtomicBoolean();
         AtomicBoolean leave = new AtomicBoolean();
         Background<Boolean> slow = Background.run(() -> store.<Boolean>read(KEY, (value, version) -> {
+            entered.set(true);
             Background.await(leave::get);
             return Arrays.equals(VALUE, copy(value));
         }));
-        Background.await(() -> directory.count(FileOp.LEND, GateDirectory::segment) == 1);
+        Background.await(entered::get);
         for (int i = 0; i < 50; i++) {
             store.put(key(i % 5), random(1500, i));
         }
@@ -185,6 +190,27 @@ class ReadPathTest {
         assertFalse(slow.done());
         leave.set(true);
         assertTrue(slow.join());
+    }
+
+    /** A mapped file keeps its disk space after it is deleted. */
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void retainedBufferKeepsNoMergedSegmentMapped() throws Exception {
+        store.put(KEY, VALUE);
+        String first = path.toRealPath()
+                .resolve(store.stats().segments().get(0).fileName())
+                .toString();
+        ByteBuffer retained = store.read(KEY, (value, version) -> value);
+        store.put(KEY, KEY);
+        store.merge();
+        store.close();
+
+        assertFalse(Files.readString(Path.of("/proc/self/maps")).contains(first));
+        if (Runtime.version().feature() < 22) {
+            assertArrayEquals(VALUE, copy(retained));
+        } else {
+            assertThrows(IllegalStateException.class, () -> copy(retained));
+        }
     }
 
     /** Readers never wait for the disk, and writers only for their own fsync (I11). */

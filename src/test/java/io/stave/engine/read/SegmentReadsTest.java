@@ -113,7 +113,7 @@ class SegmentReadsTest {
         store.getEntry(key(1));
         assertEquals(2, reads());
         store.read(key(1), (value, version) -> version);
-        assertEquals(4, reads(), "verified, then passed to the callback");
+        assertEquals(Runtime.version().feature() < 22 ? 3 : 4, reads(), "copied, or verified and then lent");
     }
 
     /** The version is stored only in the record. */

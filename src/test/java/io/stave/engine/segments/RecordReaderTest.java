@@ -40,6 +40,11 @@ class RecordReaderTest {
         }
 
         @Override
+        public boolean canLend() {
+            return true;
+        }
+
+        @Override
         public ByteBuffer lend(int offset, int length) {
             return buffer.slice(offset, length).asReadOnlyBuffer();
         }

@@ -430,6 +430,11 @@ public final class GateDirectory implements StoreDirectory {
         }
 
         @Override
+        public boolean canLend() {
+            return mapping.canLend();
+        }
+
+        @Override
         public ByteBuffer lend(int offset, int length) {
             beforeMemory(FileOp.LEND, name, length);
             return mapping.lend(offset, length);

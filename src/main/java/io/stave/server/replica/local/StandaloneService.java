@@ -2,7 +2,6 @@ package io.stave.server.replica.local;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.stave.CheckpointReport;
-import io.stave.DiskRoom;
 import io.stave.Durability;
 import io.stave.Options;
 import io.stave.Stats;
@@ -69,7 +68,6 @@ public final class StandaloneService implements KeyValueService {
     private static final int WORKERS = 4;
     private static final long COLLECT_SECONDS = 30;
     private static final long CHECK_SECONDS = 1;
-    private static final long FREE_SECONDS = 10;
     private static final long MIN_BACKOFF_MILLIS = 1_000;
     private static final long MAX_BACKOFF_MILLIS = 60_000;
 
@@ -109,10 +107,6 @@ public final class StandaloneService implements KeyValueService {
     private final StoreFeed feed;
 
     private final CountDownLatch closing = new CountDownLatch(1);
-
-    // Confined to the housekeeping thread.
-    private long merges;
-    private long mergesBefore;
 
     /**
      * Opens or creates a server's store.
@@ -168,7 +162,6 @@ public final class StandaloneService implements KeyValueService {
         this.feed = new StoreFeed(replica::store, replica::version, workers);
         housekeeping.repeat("collecting unused chunks", COLLECT_SECONDS, this::collect);
         housekeeping.repeat("reopening the store", CHECK_SECONDS, this::reopenIfStopped);
-        housekeeping.repeat("freeing disk space", FREE_SECONDS, this::freeDisk);
         housekeeping.repeat("recounting quota usage", CHECK_SECONDS, this::recount);
     }
 
@@ -240,23 +233,6 @@ public final class StandaloneService implements KeyValueService {
     /** Updates quota usage for expired keys. */
     void recount() {
         replica.recount();
-    }
-
-    /**
-     * On Java 17 to 21, a mapped file that a merge has deleted keeps its space until it is garbage collected, which may
-     * take days under light load. A full disk cannot wait for that. Collects twice after a merge, since the last
-     * readers may have left after the first time.
-     */
-    void freeDisk() {
-        DiskRoom disk = replica.health().disk();
-        if (disk != null && disk.level() != DiskRoom.Level.AMPLE) {
-            long count = replica.stats().merges().count();
-            if (count != mergesBefore) {
-                System.gc();
-            }
-            mergesBefore = merges;
-            merges = count;
-        }
     }
 
     /**

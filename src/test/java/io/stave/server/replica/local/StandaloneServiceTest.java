@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.DiskRoom;
 import io.stave.Durability;
 import io.stave.Options;
 import io.stave.Stave;
@@ -42,7 +41,6 @@ import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.ServiceTransaction.Requirement;
 import io.stave.server.service.Value;
 import java.io.IOException;
-import java.lang.ref.WeakReference;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -366,29 +364,6 @@ class StandaloneServiceTest {
                     }
                     return method.invoke(store, arguments);
                 });
-    }
-
-    /** On Java 17 to 21, only the garbage collector releases the files that were read. */
-    @Test
-    void lowDiskSpaceTriggersAJvmGcToReleaseMergedFiles() {
-        service.close();
-        Stave store = Stave.open(directory.resolve("store"));
-        Stave low = (Stave) Proxy.newProxyInstance(
-                Stave.class.getClassLoader(),
-                new Class<?>[] {Stave.class},
-                (proxy, method, arguments) -> method.getName().equals("health")
-                        ? new StoreHealth(true, true, true, true, new DiskRoom(DiskRoom.Level.LOW, 1, 1), List.of())
-                        : method.invoke(store, arguments));
-        service = new StandaloneService(
-                () -> low, directory.resolve("unused"), Options.defaults().clock(), Map.of());
-        WeakReference<Object> forgotten = new WeakReference<>(new Object());
-        for (int i = 0; i < 100; i++) {
-            run(new Put(KEY, new byte[10_000]));
-        }
-        store.merge();
-        assertTrue(store.stats().merges().count() > 0);
-        service.freeDisk();
-        assertNull(forgotten.get());
     }
 
     @Test
