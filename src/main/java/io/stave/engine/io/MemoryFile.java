@@ -1,12 +1,13 @@
 package io.stave.engine.io;
 
+import io.stave.engine.io.MemorySlab.Layout;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
-import java.nio.channels.FileChannel.MapMode;
 import java.nio.channels.FileChannel;
+import java.nio.channels.FileChannel.MapMode;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,13 +43,10 @@ final class MemoryFile implements Closeable {
     /** Small, because the JDK caches a native buffer of this size for each thread that writes. */
     private static final int FILL_STEP = 16 * 1024;
 
-    /** Regions reserve this multiple of the requested address space, so that larger allocations can reuse them. */
-    private static final long ADDRESS_SPACE_FACTOR = 4;
-
     private static final AtomicLong NEXT = new AtomicLong();
 
     private final ReentrantLock lock = new ReentrantLock();
-    private final MemoryPool spare = new MemoryPool();
+    private final MemoryPool pool = new MemoryPool();
     private final List<Path> directories;
 
     /** The store directory, where any leftover file must be ours. Null if it is not a candidate. */
@@ -102,8 +100,8 @@ final class MemoryFile implements Closeable {
         try {
             while (true) {
                 try {
-                    MemoryRegion region = spare.take(length);
-                    return spare.lend(region == null ? map(length) : prepared(region, length), length);
+                    Mapping reused = tryReuse(length);
+                    return reused == null ? map(length) : reused;
                 } catch (ClosedByInterruptException e) {
                     interrupted |= Thread.interrupted();
                 }
@@ -118,28 +116,28 @@ final class MemoryFile implements Closeable {
     }
 
     /** Once the file is open, pages are touched outside the lock, so that the slowest step runs in parallel. */
-    private MemoryRegion map(int bytes) throws IOException {
-        MemoryRegion region;
+    private Mapping map(int bytes) throws IOException {
+        MemorySlab slab;
         lock.lock();
         try {
             FileChannel open = channel;
             if (open == null || !open.isOpen()) {
                 return mapInFirstUsable(bytes);
             }
-            region = mapIn(open, bytes);
+            slab = mapIn(open, bytes);
         } finally {
             lock.unlock();
         }
-        return prepared(region, bytes);
+        return allocate(slab, bytes);
     }
 
-    private MemoryRegion mapInFirstUsable(int bytes) throws IOException {
+    private Mapping mapInFirstUsable(int bytes) throws IOException {
         IOException failure = null;
         for (boolean fill : new boolean[] {false, true}) {
             for (Path place : directories) {
                 try {
                     if (inMemory(place) == fill) {
-                        return prepared(mapIn(create(place, fill), bytes), bytes);
+                        return allocate(mapIn(create(place, fill), bytes), bytes);
                     }
                 } catch (ClosedByInterruptException e) {
                     throw e;
@@ -178,40 +176,46 @@ final class MemoryFile implements Closeable {
         return created;
     }
 
-    private MemoryRegion mapIn(FileChannel open, int bytes) throws IOException {
+    private MemorySlab mapIn(FileChannel open, int bytes) throws IOException {
         try {
-            if (filled) {
-                fill(open, bytes);
-                return new MemoryRegion(Mapper.BEST.map(open, MapMode.PRIVATE, 0, bytes));
-            }
-            return new MemoryRegion(mapWithHeadroom(open, bytes));
+            return mapIn(open, Layout.of(bytes, !filled));
         } catch (ClosedByInterruptException e) {
             throw e;
+        } catch (IOException e) {
+            // Address space or a tmpfs may be limited even when memory is not.
+            return mapIn(open, Layout.minimal(bytes));
+        }
+    }
+
+    private MemorySlab mapIn(FileChannel open, Layout layout) throws IOException {
+        try {
+            if (filled) {
+                fill(open, layout.length());
+            }
+            return new MemorySlab(Mapper.BEST.map(open, MapMode.PRIVATE, 0, layout.length()), layout);
         } catch (IOException e) {
             throw FileErrors.named(file, e);
         }
     }
 
-    private static Mapping mapWithHeadroom(FileChannel open, int bytes) throws IOException {
+    private @Nullable Mapping tryReuse(int bytes) throws IOException {
         try {
-            return Mapper.BEST.map(
-                    open, MapMode.PRIVATE, 0, Math.min(ADDRESS_SPACE_FACTOR * bytes, StoreDirectory.MAX_MAPPING));
-        } catch (ClosedByInterruptException e) {
-            throw e;
-        } catch (IOException e) {
-            // Address space may be limited even when memory is not.
-            return Mapper.BEST.map(open, MapMode.PRIVATE, 0, bytes);
+            return pool.tryAllocate(bytes);
+        } catch (InternalError e) {
+            throw cannotBack(bytes, e);
         }
     }
 
-    private MemoryRegion prepared(MemoryRegion region, int bytes) throws IOException {
+    private Mapping allocate(MemorySlab slab, int bytes) throws IOException {
         try {
-            region.prepare(bytes);
-            return region;
+            return pool.allocate(slab, bytes);
         } catch (InternalError e) {
-            region.mapping().release();
-            throw new IOException(file + ": its file system cannot back " + bytes + " bytes", e);
+            throw cannotBack(bytes, e);
         }
+    }
+
+    private IOException cannotBack(int bytes, InternalError cause) {
+        return new IOException(file + ": its file system cannot back " + bytes + " bytes", cause);
     }
 
     /** Zero-fills the file up to this length. On a full disk, restores the old length. */
@@ -256,7 +260,7 @@ final class MemoryFile implements Closeable {
     public void close() throws IOException {
         lock.lock();
         try {
-            spare.close();
+            pool.close();
             closeFile();
         } finally {
             lock.unlock();

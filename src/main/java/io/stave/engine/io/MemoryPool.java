@@ -1,9 +1,12 @@
 package io.stave.engine.io;
 
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * <p>First-touch page faults take microseconds on some virtual machines, and unmapping causes a TLB shootdown. Keydir
  * tables grow one after another, each by a quarter, so the next table needs the previous one's memory plus a few pages.
  * That is why regions reserve spare address space.
+ *
+ * <p>A slab is <i>spare</i> while none of its regions is in use. Only spare slabs can be freed, but the unused regions
+ * of other slabs count against a store's allowance too.
  *
  * <p>Thread-safe.
  */
@@ -31,10 +37,14 @@ final class MemoryPool {
     /** The spare bytes of all instances that share the budget. */
     private final AtomicLong sharedBytes;
 
-    // Guarded by this. Oldest first.
-    private final ArrayDeque<MemoryRegion> spare = new ArrayDeque<>();
+    private final AtomicLong usedBytes = new AtomicLong();
+    private final ReentrantLock lock = new ReentrantLock();
+
+    // Guarded by the lock. Oldest first.
+    private final List<MemoryRegion> unused = new ArrayList<>();
+    private final ArrayDeque<MemorySlab> spare = new ArrayDeque<>();
+    private long unusedBytes;
     private long spareBytes;
-    private long usedBytes;
     private boolean closed;
 
     MemoryPool() {
@@ -45,42 +55,96 @@ final class MemoryPool {
         this.sharedBytes = sharedBytes;
     }
 
-    /**
-     * Removes and returns the region with the most touched memory, up to {@code bytes}, that has enough address space.
-     * Returns null if there is none.
-     */
-    synchronized @Nullable MemoryRegion take(int bytes) {
-        MemoryRegion best = null;
-        for (MemoryRegion region : spare) {
-            boolean fits = region.length() >= bytes && region.touched() - bytes < MemoryRegion.PAGE;
-            if (fits && (best == null || region.touched() > best.touched())) {
-                best = region;
-            }
-        }
-        if (best != null) {
-            spare.remove(best);
-            addSpare(-best.touched());
-        }
-        return best;
+    /** Allocates from the unused region with the most touched memory that suits. Returns null if there is none. */
+    @Nullable
+    Mapping tryAllocate(int bytes) {
+        MemoryRegion region = take(bytes);
+        return region == null ? null : allocate(region, bytes);
     }
 
-    /** Hands out a prepared region. */
-    synchronized Mapping lend(MemoryRegion region, int bytes) {
-        usedBytes += region.touched();
+    private @Nullable MemoryRegion take(int bytes) {
+        lock.lock();
+        try {
+            MemoryRegion best = null;
+            for (MemoryRegion region : unused) {
+                if (region.suits(bytes) && (best == null || region.touched() > best.touched())) {
+                    best = region;
+                }
+            }
+            if (best != null) {
+                remove(best);
+                if (best.slab().regionsInUse++ == 0) {
+                    spare.remove(best.slab());
+                    addSpare(-best.slab().touched());
+                }
+            }
+            return best;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Allocates from a new slab, and pools its other regions. */
+    Mapping allocate(MemorySlab slab, int bytes) {
+        List<MemoryRegion> regions = slab.regions();
+        slab.regionsInUse = 1;
+        Mapping first = allocate(regions.get(0), bytes);
+        lock.lock();
+        try {
+            unused.addAll(regions.subList(1, regions.size()));
+        } finally {
+            lock.unlock();
+        }
+        return first;
+    }
+
+    /**
+     * Touches the pages outside the lock, so that the slowest step runs in parallel.
+     *
+     * @throws InternalError if the file system cannot back them
+     */
+    private Mapping allocate(MemoryRegion region, int bytes) {
+        try {
+            region.prepare(bytes);
+        } catch (InternalError e) {
+            giveBack(region, false);
+            throw e;
+        }
+        usedBytes.addAndGet(region.touched());
         return new Allocation(region, bytes);
     }
 
-    private synchronized void giveBack(MemoryRegion region) {
-        usedBytes -= region.touched();
-        if (closed) {
-            region.mapping().release();
-            return;
+    private void giveBack(MemoryRegion region, boolean reusable) {
+        MemorySlab slab = region.slab();
+        lock.lock();
+        try {
+            if (reusable) {
+                unused.add(region);
+                unusedBytes += region.touched();
+            }
+            slab.regionsInUse--;
+            if (slab.regionsInUse == 0 && reusable) {
+                spare.add(slab);
+                addSpare(slab.touched());
+            } else if (slab.regionsInUse == 0) {
+                unmap(slab);
+            }
+            trim();
+        } finally {
+            lock.unlock();
         }
-        spare.add(region);
-        addSpare(region.touched());
-        while (spareBytes > usedBytes / SHARE && (spareBytes > ALLOWANCE || sharedBytes.get() > PROCESS_BUDGET)) {
-            free(spare.remove());
+    }
+
+    private void trim() {
+        while (!spare.isEmpty() && (closed || isOverLimit())) {
+            MemorySlab oldest = spare.remove();
+            addSpare(-oldest.touched());
+            unmap(oldest);
         }
+    }
+
+    private boolean isOverLimit() {
+        return spareBytes > usedBytes.get() / SHARE && (unusedBytes > ALLOWANCE || sharedBytes.get() > PROCESS_BUDGET);
     }
 
     private void addSpare(long bytes) {
@@ -88,32 +152,44 @@ final class MemoryPool {
         sharedBytes.addAndGet(bytes);
     }
 
-    private void free(MemoryRegion region) {
-        addSpare(-region.touched());
-        region.mapping().release();
+    private void unmap(MemorySlab slab) {
+        for (MemoryRegion region : slab.regions()) {
+            remove(region);
+        }
+        slab.unmap();
+    }
+
+    private void remove(MemoryRegion region) {
+        if (unused.remove(region)) {
+            unusedBytes -= region.touched();
+        }
     }
 
     /** Frees the pool, and stops pooling memory released later. */
-    synchronized void close() {
-        closed = true;
-        spare.forEach(this::free);
-        spare.clear();
+    void close() {
+        lock.lock();
+        try {
+            closed = true;
+            trim();
+        } finally {
+            lock.unlock();
+        }
     }
 
     private final class Allocation implements Mapping {
         private final MemoryRegion region;
         private final int length;
-        private volatile @Nullable ByteBuffer buffer;
+        private final AtomicReference<@Nullable ByteBuffer> buffer;
 
         Allocation(MemoryRegion region, int length) {
             this.region = region;
             this.length = length;
-            this.buffer = region.mapping().buffer().slice(0, length).order(ByteOrder.LITTLE_ENDIAN);
+            this.buffer = new AtomicReference<>(region.prefix(length));
         }
 
         @Override
         public ByteBuffer buffer() {
-            ByteBuffer present = buffer;
+            ByteBuffer present = buffer.get();
             if (present == null) {
                 throw new IllegalStateException("the memory was released");
             }
@@ -126,10 +202,10 @@ final class MemoryPool {
         }
 
         @Override
-        public synchronized void release() {
-            if (buffer != null) {
-                buffer = null;
-                MemoryPool.this.giveBack(region);
+        public void release() {
+            if (buffer.getAndSet(null) != null) {
+                usedBytes.addAndGet(-region.touched());
+                giveBack(region, true);
             }
         }
     }

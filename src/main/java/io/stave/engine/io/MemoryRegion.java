@@ -1,9 +1,10 @@
 package io.stave.engine.io;
 
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 
 /**
- * A block of off-heap memory for a keydir table, allocated as a private mapping. Only a prefix is in use; the rest is
+ * A block of off-heap memory for a keydir table, within a {@link MemorySlab}. Only a prefix is in use; the rest is
  * reserved address space, so that a larger table can reuse the block.
  *
  * <p>Not thread-safe. It is owned by either its user or the {@link MemoryPool}.
@@ -13,16 +14,17 @@ final class MemoryRegion {
     static final int PAGE = 4096; // the minimum page size; larger pages are merely touched more than once
     private static final byte[] ZEROS = new byte[64 * 1024];
 
-    private final Mapping mapping;
+    private final MemorySlab slab;
+    private final ByteBuffer buffer;
     private int touched;
 
-    MemoryRegion(Mapping mapping) {
-        this.mapping = mapping;
+    MemoryRegion(MemorySlab slab, ByteBuffer buffer) {
+        this.slab = slab;
+        this.buffer = buffer;
     }
 
-    /** The reserved address space in bytes. */
-    int length() {
-        return mapping.length();
+    MemorySlab slab() {
+        return slab;
     }
 
     /** The bytes backed by physical memory. */
@@ -30,8 +32,13 @@ final class MemoryRegion {
         return touched;
     }
 
-    Mapping mapping() {
-        return mapping;
+    /** Whether an allocation fits into the address space, and would use all memory that is touched. */
+    boolean suits(int bytes) {
+        return bytes <= buffer.capacity() && (touched == 0 ? slab.isFor(bytes) : touched - bytes < PAGE);
+    }
+
+    ByteBuffer prefix(int bytes) {
+        return buffer.slice(0, bytes).order(ByteOrder.LITTLE_ENDIAN);
     }
 
     /**
@@ -40,7 +47,6 @@ final class MemoryRegion {
      * @throws InternalError if the file system cannot back the pages
      */
     void prepare(int bytes) {
-        ByteBuffer buffer = mapping.buffer();
         int used = Math.min(touched, bytes);
         for (int at = 0; at < used; at += ZEROS.length) {
             buffer.put(at, ZEROS, 0, Math.min(ZEROS.length, used - at));
@@ -48,6 +54,6 @@ final class MemoryRegion {
         for (int at = touched; at >= 0 && at < bytes; at += PAGE) {
             buffer.put(at, (byte) 0);
         }
-        touched = Math.max(touched, (int) Math.min(bytes + PAGE - 1L & -PAGE, length()));
+        touched = Math.max(touched, (int) Math.min(bytes + PAGE - 1L & -PAGE, buffer.capacity()));
     }
 }

@@ -3,9 +3,9 @@ package io.stave.engine.io;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.engine.io.MemorySlab.Layout;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,10 +45,21 @@ class MemoryPoolTest {
         }
     }
 
-    private MemoryRegion region(int length, int addresses) {
-        MemoryRegion region = new MemoryRegion(new Counted(addresses));
-        region.prepare(length);
-        return region;
+    private Mapping allocate(MemoryPool pool, Layout layout) {
+        return pool.allocate(new MemorySlab(new Counted(layout.length()), layout), layout.bytes());
+    }
+
+    private Mapping allocateAlone(int length, int addresses) {
+        return allocate(memory, new Layout(length, 1, addresses));
+    }
+
+    private List<Mapping> allocate(int count, int length) {
+        List<Mapping> all = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            Mapping reused = memory.tryAllocate(length);
+            all.add(reused == null ? allocate(memory, Layout.of(length, true)) : reused);
+        }
+        return all;
     }
 
     @Test
@@ -57,7 +68,7 @@ class MemoryPoolTest {
         for (int i = 0; i < 40; i++) {
             MemoryPool store = new MemoryPool(sharedBytes);
             stores.add(store);
-            store.lend(region(MIB, MIB), MIB).release();
+            allocate(store, Layout.minimal(MIB)).release();
         }
         assertEquals(MemoryPool.PROCESS_BUDGET / MIB, mapped);
         stores.forEach(MemoryPool::close);
@@ -65,56 +76,62 @@ class MemoryPoolTest {
         assertEquals(0, sharedBytes.get());
     }
 
-    private Mapping lend(int length, int addresses) {
-        return memory.lend(region(length, addresses), length);
-    }
-
     @Test
     void releasedRegionIsReusedForSlightlyLargerRequest() {
-        MemoryRegion region = region(8192, 40_000);
-        memory.lend(region, 8192).release();
-        assertNull(memory.take(4096), "the pooled region is too large");
-        assertNull(memory.take(40_001), "the pooled region's address range is too small");
-        assertSame(region, memory.take(10_000));
-        assertNull(memory.take(10_000), "the region is handed out only once");
+        allocateAlone(8192, 40_000).release();
+        assertNull(memory.tryAllocate(4096), "the pooled region is too large");
+        assertNull(memory.tryAllocate(40_001), "the pooled region's address range is too small");
+        assertNotNull(memory.tryAllocate(10_000));
+        assertNull(memory.tryAllocate(10_000), "the region is handed out only once");
         assertEquals(1, mapped);
     }
 
     @Test
     void largestFittingRegionIsReused() {
-        List<Mapping> all = new ArrayList<>();
         for (int length : new int[] {4096, 12_288, 8192, 20_480}) {
-            all.add(lend(length, 20_480));
+            allocateAlone(length, 20_480).release();
         }
-        all.forEach(Mapping::release);
-        MemoryRegion taken = memory.take(16_000);
-        assertNotNull(taken);
-        assertEquals(12_288, taken.touched());
+        long pooled = sharedBytes.get();
+        assertNotNull(memory.tryAllocate(16_000));
+        assertEquals(pooled - 12_288, sharedBytes.get());
     }
 
     @Test
     void pooledIdleMemoryIsBounded() {
         List<Mapping> all = new ArrayList<>();
         for (int i = 0; i < 30; i++) {
-            all.add(lend(MIB, MIB));
+            all.add(allocateAlone(MIB, MIB));
         }
         all.forEach(Mapping::release);
         assertEquals(8, mapped);
     }
 
     @Test
+    void unusedRegionsOfSharedSlabsCountAgainstTheAllowance() {
+        List<Mapping> small = allocate(10 * MemorySlab.SHARED_REGIONS, MemorySlab.MAX_SHARED);
+        allocateAlone(MIB, MIB).release();
+        assertEquals(11, mapped);
+        for (int i = 0; i < small.size(); i++) {
+            if (i % MemorySlab.SHARED_REGIONS != 0) {
+                small.get(i).release();
+            }
+        }
+        assertEquals(10, mapped);
+    }
+
+    @Test
     void doubleReleasePoolsOnce() {
-        Mapping other = lend(MIB, MIB);
-        other.release();
-        other.release();
-        assertNotNull(memory.take(MIB));
-        assertNull(memory.take(MIB));
+        Mapping allocation = allocateAlone(MIB, MIB);
+        allocation.release();
+        allocation.release();
+        assertNotNull(memory.tryAllocate(MIB));
+        assertNull(memory.tryAllocate(MIB));
     }
 
     @Test
     void closeFreesPooledRegionsAndThoseReleasedLater() {
-        Mapping early = lend(MIB, MIB);
-        Mapping late = lend(MIB, MIB);
+        Mapping early = allocateAlone(MIB, MIB);
+        Mapping late = allocateAlone(MIB, MIB);
         early.release();
         assertEquals(2, mapped);
         memory.close();
@@ -122,5 +139,45 @@ class MemoryPoolTest {
         assertTrue(late.buffer().capacity() == MIB, "still in use");
         late.release();
         assertEquals(0, mapped);
+    }
+
+    @Test
+    void smallAllocationsShareASlabUntilTheLastIsReleased() {
+        List<Mapping> all = allocate(MemorySlab.SHARED_REGIONS, 5000);
+        assertEquals(1, mapped);
+        for (int i = 0; i < all.size(); i++) {
+            all.get(i).buffer().putInt(0, i).putInt(4996, i);
+        }
+        memory.close();
+        for (int i = 0; i < all.size(); i++) {
+            assertEquals(1, mapped);
+            assertEquals(i, all.get(i).buffer().getInt(0));
+            assertEquals(i, all.get(i).buffer().getInt(4996));
+            all.get(i).release();
+        }
+        assertEquals(0, mapped);
+        assertNull(memory.tryAllocate(5000), "the slab is unmapped");
+    }
+
+    @Test
+    void regionOfASharedSlabIsZeroedForALargerTable() {
+        List<Mapping> all = allocate(2, 4096);
+        all.get(0).buffer().putInt(4092, 7);
+        all.get(0).release();
+        assertEquals(ByteBuffer.allocate(8192), allocate(1, 8192).get(0).buffer());
+        assertEquals(1, mapped);
+    }
+
+    /** A load allocates a sequence column with each table, and releases all columns at its end. */
+    @Test
+    void allocationsOfDifferentSizesDoNotPinEachOther() {
+        List<Mapping> columns = new ArrayList<>();
+        for (int i = 0; i < MemorySlab.SHARED_REGIONS; i++) {
+            allocate(1, 6 * 4096);
+            columns.addAll(allocate(1, 2 * 4096));
+        }
+        columns.forEach(Mapping::release);
+        memory.close();
+        assertEquals(1, mapped);
     }
 }

@@ -17,11 +17,14 @@ import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests behaviour specific to the real file system directory. */
@@ -113,6 +116,30 @@ class RealDirectoryTest {
             Mapping memory = directory.allocate(1 << 20);
             assertEquals(List.of(other.getFileName().toString()), directory.list());
             memory.release();
+        }
+    }
+
+    /** Linux allows a process 65,530 mappings, which hundreds of keydirs have to share. */
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void tablesOfASmallKeydirShareMappings() throws IOException {
+        try (StoreDirectory directory = RealDirectory.open(path)) {
+            Mapping[] tables = new Mapping[256];
+            for (int pages : new int[] {1, 2, 3, 5, 8, 15, 4}) {
+                for (int i = 0; i < tables.length; i++) {
+                    int stripe = i * (2 * pages + 1) % tables.length; // in a different order each time
+                    Mapping previous = tables[stripe];
+                    tables[stripe] = directory.allocate(pages * 4096L);
+                    if (previous != null) {
+                        previous.release();
+                    }
+                }
+                long mappings = Files.readAllLines(Path.of("/proc/self/maps")).stream()
+                        .filter(line -> line.contains(path + "/memory-"))
+                        .count();
+                assertTrue(mappings <= 45, mappings + " mappings for tables of " + pages + " pages");
+            }
+            Arrays.stream(tables).forEach(Mapping::release);
         }
     }
 
