@@ -60,10 +60,10 @@ public interface StaveReader extends AutoCloseable, ReadView {
 
     /**
      * Passes the value of a key to {@code reader}, after verifying it. From Java 22 on, that is a zero-copy view of the
-     * mapped file, unless the value is compressed, a blob or not cached. Earlier versions pass a copy. The view
-     * stays valid until {@code reader} returns, despite concurrent writes, deletes and merges. Until then, obsolete
-     * disk space and memory cannot be freed, so {@code reader} should return quickly. It may call any method of the
-     * store except {@link #close()}.
+     * mapped file, unless the value is compressed, a blob or not cached. Earlier versions pass a copy. The view stays
+     * valid until {@code reader} returns, despite concurrent writes, deletes and merges. Until then, obsolete disk
+     * space and memory cannot be freed, so {@code reader} should return quickly. It may call any method of the store
+     * except {@link #close()}.
      *
      * @param key the key
      * @param reader called once on this thread with the value and its version, unless the key is absent. Its exceptions
@@ -86,7 +86,10 @@ public interface StaveReader extends AutoCloseable, ReadView {
     @Nullable
     BlobReader openReader(byte[] key);
 
-    /** {@return whether a key is present} Consults only the keydir, unless the value has an expiry. */
+    /**
+     * {@return whether a key is present} Consults only the keydir, and for a value with an expiry at most the first 4
+     * KiB or the key of its record. A damaged value may count as present.
+     */
     @Override
     boolean contains(byte[] key);
 

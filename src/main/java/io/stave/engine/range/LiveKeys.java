@@ -4,7 +4,9 @@ import io.stave.CorruptionException;
 import io.stave.Entry;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.read.Extent;
+import io.stave.engine.read.ObservedVersion;
 import io.stave.engine.read.ReadAhead;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.Segment;
@@ -93,7 +95,10 @@ public final class LiveKeys implements RangeSource {
 
     @Override
     public boolean contains(MergedKeys keys) {
-        boolean there = reads.points().contains(KeyBytes.of(keys.key()));
+        ObservedVersion known = keys.expiry() == RecordFormat.NO_EXPIRY
+                ? null
+                : new ObservedVersion(keys.segment(), keys.offset(), keys.sequence(), keys.expiry());
+        boolean there = reads.points().contains(KeyBytes.of(keys.key()), known);
         if (!there) {
             reads.points().forgetMiss();
         }

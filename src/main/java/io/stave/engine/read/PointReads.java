@@ -39,6 +39,7 @@ public final class PointReads {
 
     private final ReadPath path;
     private final ColdReads cold;
+    private final RecordHeads heads;
     private final KeyHash hash;
     private final ReaderEpoch epoch;
     private final Counters counters;
@@ -69,6 +70,7 @@ public final class PointReads {
     PointReads(ReadPath path, ReadContext store, ColdReads cold, Counters counters, ReadLatency latency) {
         this.path = path;
         this.cold = cold;
+        this.heads = new RecordHeads(cold, store.clock());
         this.hash = store.hash();
         this.epoch = store.epoch();
         this.counters = counters;
@@ -255,6 +257,11 @@ public final class PointReads {
     }
 
     public boolean contains(KeyBytes key) {
+        return contains(key, null);
+    }
+
+    /** {@code known} describes a record of the key, which need not be read if it is still the latest. */
+    public boolean contains(KeyBytes key, @Nullable ObservedVersion known) {
         Scratch scratch = scratchFor(key);
         int slot = epoch.enter();
         try {
@@ -263,9 +270,8 @@ public final class PointReads {
                 if (!expires(at)) {
                     return true;
                 }
-                byte[] fetched = fetch(segment, at.offset, at.length);
-                scratch.reader.verify(segment, at.offset, at.length, fetched, key.array(), key.offset(), key.length());
-                if (!expired(scratch)) {
+                ObservedVersion record = known != null && known.isAt(at) ? known : peek(scratch, segment, key);
+                if (!expired(scratch, record.expiry())) {
                     return true;
                 }
             }
@@ -277,6 +283,20 @@ public final class PointReads {
         }
     }
 
+    /** Reads the version and expiry of the record that was located, without its value if that is long. */
+    private ObservedVersion peek(Scratch scratch, Segment segment, KeyBytes key) {
+        ObservedVersion head = heads.read(segment, scratch.location.offset, scratch.location.length, key);
+        return head == null ? verify(scratch, segment, key) : head;
+    }
+
+    private ObservedVersion verify(Scratch scratch, Segment segment, KeyBytes key) {
+        Location at = scratch.location;
+        RecordReader reader = scratch.reader;
+        byte[] fetched = fetch(segment, at.offset, at.length);
+        reader.verify(segment, at.offset, at.length, fetched, key.array(), key.offset(), key.length());
+        return new ObservedVersion(at.segment, at.offset, reader.sequence(), reader.expiry());
+    }
+
     /** Removes the last miss from the statistics, because the key came from a dead record and not from a caller. */
     public void forgetMiss() {
         counters.misses.decrement();
@@ -286,7 +306,8 @@ public final class PointReads {
      * Reads the version and expiry of a key's record for a condition, even if it has expired. Returns null if there is
      * none.
      *
-     * @param evenIfDamaged whether to treat an unreadable record as present instead of throwing
+     * @param evenIfDamaged whether to treat an unreadable record as present instead of throwing. A long value is then
+     *     not read
      */
     @Nullable
     public ObservedVersion observe(long high, int low, KeyBytes key, boolean evenIfDamaged) {
@@ -298,11 +319,9 @@ public final class PointReads {
             if (!now.find(high, low, key, at)) {
                 return null;
             }
-            RecordReader reader = scratch.reader;
             Segment segment = now.segmentOf(at);
-            byte[] fetched = fetch(segment, at.offset, at.length);
             try {
-                reader.verify(segment, at.offset, at.length, fetched, key.array(), key.offset(), key.length());
+                return evenIfDamaged ? peek(scratch, segment, key) : verify(scratch, segment, key);
             } catch (CorruptionException | StoreIOException e) {
                 if (e instanceof CorruptionException damage) {
                     events.corruption(damage);
@@ -313,7 +332,6 @@ public final class PointReads {
                 }
                 throw e;
             }
-            return new ObservedVersion(at.segment, at.offset, reader.sequence(), reader.expiry());
         } finally {
             epoch.exit(slot);
         }
@@ -330,6 +348,17 @@ public final class PointReads {
             }
             byte[] fetched = fetch(found, offset, length);
             return scratch.reader.copy(found, offset, length, fetched);
+        } finally {
+            epoch.exit(slot);
+        }
+    }
+
+    /** Like {@link #record}, but reads only the head of a long record. Returns null if that is not enough. */
+    public @Nullable ObservedVersion head(Segment segment, int offset, int length, KeyBytes key) {
+        int slot = epoch.enter();
+        try {
+            Segment found = path.view().segments().unreplaced(segment.handle());
+            return found == null ? null : heads.read(found, offset, length, key);
         } finally {
             epoch.exit(slot);
         }
@@ -368,11 +397,15 @@ public final class PointReads {
      * overwritten before it expired. If the location is unchanged, the key was absent when the clock was read.
      */
     private boolean expired(Scratch scratch) {
+        return expired(scratch, scratch.reader.expiry());
+    }
+
+    private boolean expired(Scratch scratch, long expiry) {
         Location at = scratch.location;
         if (!expires(at)) {
             return false;
         }
-        if (!clock.expired(scratch.reader.expiry())) {
+        if (!clock.expired(expiry)) {
             counters.hits.increment();
             return false;
         }

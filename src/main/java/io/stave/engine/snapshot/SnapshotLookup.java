@@ -9,6 +9,8 @@ import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.io.FileErrors;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.range.StoreRange;
+import io.stave.engine.read.ObservedVersion;
+import io.stave.engine.read.RecordHeads;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.lang.ref.Reference;
@@ -43,8 +45,26 @@ final class SnapshotLookup {
 
     boolean exists() {
         VisibilityCheck.Found found = visibility.locate(KeyBytes.of(key));
-        return (found == VisibilityCheck.Found.IN_SNAPSHOT && (visibility.location().flags & Location.EXPIRY) == 0)
-                || read(found, RecordCursor::key, Range::keys) != null;
+        Location at = visibility.location();
+        boolean inSnapshot = found == VisibilityCheck.Found.IN_SNAPSHOT;
+        if (inSnapshot && (at.flags & Location.EXPIRY) == 0) {
+            return true;
+        }
+        if ((inSnapshot || found == VisibilityCheck.Found.IN_OTHER_SEGMENT) && RecordHeads.isLong(at.length)) {
+            return existsByHead(inSnapshot ? snapshot.segment(at.segment) : visibility.segment(), at);
+        }
+        return read(found, RecordCursor::key, Range::keys) != null;
+    }
+
+    /** Falls back to the hints, which hold no values either. */
+    private boolean existsByHead(@Nullable Segment segment, Location at) {
+        ObservedVersion head = segment == null
+                ? null
+                : snapshots.reads().points().head(segment, at.offset, at.length, KeyBytes.of(key));
+        if (head == null || head.version() > snapshot.point().sequence()) {
+            return search(SnapshotKeys.ANY_SEQUENCE, Range::keys) != null;
+        }
+        return !snapshot.point().hasExpired(head.expiry());
     }
 
     private <T> @Nullable T read(
