@@ -12,8 +12,8 @@ import io.stave.engine.Engine;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.WritableFile;
-import java.io.ByteArrayInputStream;
 import java.io.File;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.module.ModuleFinder;
@@ -34,6 +34,8 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import org.agrona.CloseHelper;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -101,13 +103,17 @@ class CompressionRequirementsTest {
         return new URLClassLoader(classPath, ClassLoader.getPlatformClassLoader()) {
             @Override
             public InputStream getResourceAsStream(String name) {
-                if (!name.contains("libzstd-jni") || !failing.getAsBoolean()) {
-                    return super.getResourceAsStream(name);
+                InputStream resource = super.getResourceAsStream(name);
+                if (!name.contains("libzstd-jni")) {
+                    return resource;
                 }
-                return new ByteArrayInputStream(new byte[0]) {
+                return new FilterInputStream(resource) {
                     @Override
                     public int read(byte[] target) throws IOException {
-                        throw new IOException(reason);
+                        if (failing.getAsBoolean()) {
+                            throw new IOException(reason);
+                        }
+                        return super.read(target);
                     }
                 };
             }
@@ -168,6 +174,24 @@ class CompressionRequirementsTest {
     void nativeLibraryIsUnpackedElsewhereIfTheTemporaryDirectoryIsFull() throws Exception {
         AtomicInteger attempts = new AtomicInteger();
         assertEquals("opened", openOnFullDisk("ZSTD", () -> attempts.incrementAndGet() == 1));
+    }
+
+    /** Whether zstd-jni has created its temporary file in the test's directory. */
+    private boolean unpacksIntoDirectory() {
+        return directory.toFile().list((parent, name) -> name.startsWith("libzstd-jni")).length > 0;
+    }
+
+    /** As in a container with a read-only root. */
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "a loaded library cannot be deleted")
+    void writerUnpacksIntoItsStoreIfNoOtherDirectoryIsWritable() throws Exception {
+        BooleanSupplier elsewhere = () -> !unpacksIntoDirectory();
+        String readOnly = "Read-only file system";
+        assertEquals("opened", open(directory.resolve("new"), "ZSTD", failingToUnpack(readOnly, elsewhere)));
+        assertEquals("opened", new Opener().apply(directory, "ZSTD"));
+        assertTrue(open(directory, "read-only", failingToUnpack(readOnly, elsewhere))
+                .contains(readOnly));
+        assertEquals("opened", open(directory, "default", failingToUnpack(readOnly, elsewhere)));
     }
 
     @Test

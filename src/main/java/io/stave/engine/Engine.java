@@ -78,7 +78,7 @@ public final class Engine extends AbstractStoreReader implements Stave, Selectiv
 
     /** Implements {@link Stave#open(Path, Options)}. */
     public static Stave open(Path path, Options options) {
-        StoreOpener.checkDependencies(options); // fail before creating the directory
+        StoreOpener.checkDependencies(options, path); // fail before creating the directory
         StoreDirectory directory;
         try {
             directory = options.createIfMissing() ? RealDirectory.create(path) : RealDirectory.open(path);

@@ -18,6 +18,7 @@ import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.segments.StoreLock;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /** Opens a store: acquires the lock, runs recovery, wires the components, and starts background work. */
@@ -28,7 +29,7 @@ public final class StoreOpener {
     /** Opens the store. On failure, nothing is left open or locked. */
     public static StoreComponents open(StoreDirectory directory, Options options, EngineSettings settings)
             throws IOException {
-        checkDependencies(options);
+        checkDependencies(options, directory.path());
         EventDispatcher events = new EventDispatcher(directory.path(), options.listener(), settings);
         Object jfrEvent = events.beginOpen();
         try {
@@ -43,10 +44,10 @@ public final class StoreOpener {
     }
 
     /** Throws if the options need an optional dependency that cannot be loaded. */
-    static void checkDependencies(Options options) {
+    static void checkDependencies(Options options, Path store) {
         KeydirHandle.check(options.keydir());
         if (options.compression() == Compression.ZSTD) {
-            Dictionary.requireLibrary("The options select Compression.ZSTD");
+            Dictionary.requireLibrary("The options select Compression.ZSTD", store);
         }
     }
 

@@ -364,6 +364,15 @@ public final class RealDirectory implements StoreDirectory {
         return usable;
     }
 
+    /** Returns {@code path} if it is a directory, or else its nearest ancestor that is. */
+    public static @Nullable Path nearestExisting(Path path) {
+        Path at = path.toAbsolutePath();
+        while (at != null && !Files.isDirectory(at)) {
+            at = at.getParent();
+        }
+        return at;
+    }
+
     /** Returns the usable space on the volume of {@code path}, or 0 if it is unknown. */
     public static long usableBytesAt(Path path) {
         return path.toFile().getUsableSpace();

@@ -126,7 +126,7 @@ public final class Recovery {
         }
         Manifest manifest = ManifestFile.read(directory);
         if (manifest.hasCompressedSegments()) {
-            Dictionary.requireLibrary(directory.path() + " has compressed segments");
+            Dictionary.requireLibrary(directory.path() + " has compressed segments", directory.path());
         }
         KeyHash hash = manifest.secret().hash();
         KeydirLoad load = new KeydirLoad(

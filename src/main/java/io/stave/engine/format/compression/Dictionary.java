@@ -5,6 +5,7 @@ import io.stave.engine.io.Mapping;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -85,10 +86,16 @@ public final class Dictionary {
      * Loads zstd-jni and its native library, or defers that if the disk is full; see {@link ZstdLibrary}.
      *
      * @param reason why it is needed, for the error message
+     * @param store a writer's directory, which need not exist yet, as the last place to unpack the library into
      * @throws CompressionUnavailableException on any other failure
      */
+    public static void requireLibrary(String reason, @Nullable Path store) {
+        ZstdLibrary.requireOrDefer(reason, store);
+    }
+
+    /** The same for a reader, which must not write to its store. */
     public static void requireLibrary(String reason) {
-        ZstdLibrary.requireOrDefer(reason);
+        requireLibrary(reason, null);
     }
 
     /** Returns a copy of this trained dictionary, whose id names the segment that holds all its samples. */

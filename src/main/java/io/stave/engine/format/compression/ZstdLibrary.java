@@ -5,6 +5,7 @@ import io.stave.CompressionUnavailableException;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.RealDirectory;
 import java.nio.ByteBuffer;
+import java.nio.file.FileSystems;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -18,15 +19,17 @@ import org.jspecify.annotations.Nullable;
  * Loads zstd-jni and checks that it works, so that a problem fails the open instead of a later merge or read.
  *
  * <p>zstd-jni unpacks its native library into the temporary directory, which may be on the full disk that the store is
- * being opened to empty. Other directories are tried then, unless the user has chosen one. If none works, loading is
- * <i>deferred</i>: stores open, merges copy verbatim, and reads of compressed values retry it. Thread-safe.
+ * being opened to empty. It may also be read-only or forbid execution. Other directories are tried then, unless the
+ * user has chosen one; a writer's store comes last. If only space is lacking, loading is <i>deferred</i>: stores open,
+ * merges copy verbatim, and reads of compressed values retry it. Thread-safe.
  */
 public final class ZstdLibrary {
 
     /** An upper bound on the length of the native library, which occupies the disk until the process exits. */
     public static final int UNPACKED_BYTES = 1280 << 10;
 
-    private static final List<Path> FALLBACK_DIRECTORIES = List.of(Path.of("/dev/shm"), Path.of("/var/tmp"));
+    private static final List<Path> FALLBACK_DIRECTORIES =
+            List.of(Path.of("/dev/shm"), Path.of("/var/tmp"), Path.of(System.getProperty("user.home", "/")));
 
     /** Open stores that may have room for the library, which is shared by the process. Each is asked once. */
     private static final Queue<Lender> LENDERS = new ConcurrentLinkedQueue<>();
@@ -37,6 +40,9 @@ public final class ZstdLibrary {
 
     /** Why loading is deferred, or null if it is not. */
     private static volatile @Nullable String noSpace;
+
+    /** The store directory that lacked space, if the temporary directory is unusable. Guarded by the lock. */
+    private static @Nullable Path fullStore;
 
     private ZstdLibrary() {}
 
@@ -60,42 +66,41 @@ public final class ZstdLibrary {
         LENDERS.remove(lender);
     }
 
-    /** Loads the library, unless there is no space to unpack it. Any other failure is thrown. */
-    static void requireOrDefer(String reason) {
+    /** Implements {@link Dictionary#requireLibrary(String, Path)}. */
+    static void requireOrDefer(String reason, @Nullable Path store) {
         if (!verified) {
-            loadAndVerify(reason, false);
+            loadAndVerify(reason, store, false);
         }
     }
 
     /** Loads the library for a read. */
     static void require(String reason) {
         if (!verified) {
-            loadAndVerify(reason, true);
+            loadAndVerify(reason, null, true);
         }
     }
 
     /** Retries a deferred load, and returns whether the library is usable. */
     public static boolean retry() {
         try {
-            requireOrDefer("A merge needs compression");
+            requireOrDefer("A merge needs compression", null);
             return verified;
         } catch (CompressionUnavailableException e) {
             return false; // reads report the cause
         }
     }
 
-    private static void loadAndVerify(String reason, boolean forRead) {
+    private static void loadAndVerify(String reason, @Nullable Path store, boolean forRead) {
         LOCK.lock();
         try {
             try {
-                load(forRead);
+                load(store, forRead);
                 roundTrip(StagingBuffers.LENGTH / 2);
                 roundTrip(StagingBuffers.LENGTH * 2);
                 noSpace = null;
                 verified = true;
             } catch (LinkageError | DataFormatException e) {
-                // zstd-jni reports an IOException as this error, and keeps only its message.
-                if (e instanceof ExceptionInInitializerError && NoSpaceException.isNoSpace(e.getMessage())) {
+                if (isNoSpace(e)) {
                     noSpace = e.getMessage();
                     if (!forRead) {
                         return;
@@ -108,8 +113,13 @@ public final class ZstdLibrary {
         }
     }
 
+    /** zstd-jni reports an IOException as this error, and keeps only its message. */
+    private static boolean isNoSpace(Throwable failure) {
+        return failure instanceof ExceptionInInitializerError && NoSpaceException.isNoSpace(failure.getMessage());
+    }
+
     /** Must precede any other use of zstd-jni, whose classes stay unusable if their initializers cannot load it. */
-    private static void load(boolean forRead) {
+    private static void load(@Nullable Path store, boolean forRead) {
         String earlier = noSpace;
         try {
             // A futile retry would briefly take the last free blocks from concurrent deletes.
@@ -118,14 +128,40 @@ public final class ZstdLibrary {
                     && RealDirectory.usableBytesAt(temporaryDirectory()) < UNPACKED_BYTES) {
                 throw new ExceptionInInitializerError(earlier);
             }
-            Native.load();
-        } catch (ExceptionInInitializerError e) {
+            if (fullStore == null) {
+                Native.load();
+            } else {
+                Native.load(fullStore.toFile());
+            }
+        } catch (ExceptionInInitializerError | UnsatisfiedLinkError e) {
             boolean loaded = earlier == null
                     ? FALLBACK_DIRECTORIES.stream().anyMatch(ZstdLibrary::tryUnpackInto)
                     : forRead && borrowSpace();
             if (!loaded) {
+                loadThroughStore(store, e);
+            }
+        }
+    }
+
+    /**
+     * Throws {@code failure} unless the store's directory works. It is not tried after a lack of space, since it is
+     * probably on the same disk, whose space only a {@link Lender} may give away.
+     */
+    private static void loadThroughStore(@Nullable Path store, LinkageError failure) {
+        // The store may not exist yet, since a failed open must create nothing.
+        Path directory = store == null ? null : RealDirectory.nearestExisting(store);
+        if (directory == null || isNoSpace(failure) || !mayUse(directory)) {
+            throw failure;
+        }
+        try {
+            Native.load(directory.toFile());
+        } catch (LinkageError e) {
+            if (isNoSpace(e)) {
+                fullStore = directory;
                 throw e;
             }
+            failure.addSuppressed(e);
+            throw failure;
         }
     }
 
@@ -140,12 +176,19 @@ public final class ZstdLibrary {
     }
 
     private static Path temporaryDirectory() {
-        return Path.of(System.getProperty("ZstdTempFolder", System.getProperty("java.io.tmpdir")));
+        return fullStore == null
+                ? Path.of(System.getProperty("ZstdTempFolder", System.getProperty("java.io.tmpdir")))
+                : fullStore;
+    }
+
+    private static boolean mayUse(Path directory) {
+        return System.getProperty("ZstdTempFolder") == null
+                && directory.getFileSystem().equals(FileSystems.getDefault());
     }
 
     /** Returns whether the native library could be loaded through a temporary file in {@code directory}. */
     private static boolean tryUnpackInto(Path directory) {
-        return System.getProperty("ZstdTempFolder") == null && tryLoad(directory);
+        return mayUse(directory) && tryLoad(directory);
     }
 
     private static boolean tryLoad(Path directory) {
