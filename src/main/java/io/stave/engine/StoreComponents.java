@@ -271,8 +271,7 @@ public final class StoreComponents {
                 events);
         this.report = new StatsReport(counters, load::report);
         this.healthReport = new HealthReport(directory.path(), errorHandler, space, segments);
-        this.statsFile = new StatsFile(
-                directory, () -> load.isComplete() ? stats() : null, this::activity, space::roomForOptionalFile);
+        this.statsFile = new StatsFile(directory, this::peekStats, this::activity, space::roomForOptionalFile);
         this.housekeeping =
                 writing.worker("stave-stats", new Housekeeping(directory, statsFile, imageSaver, errorHandler)::run);
     }

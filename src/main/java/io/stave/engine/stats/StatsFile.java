@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the STATS file whenever the statistics have changed. It is replaced by a rename, so other processes never see
@@ -36,7 +35,7 @@ public final class StatsFile {
     private final StoreDirectory directory;
     private final StoreLog logger;
 
-    private final Supplier<@Nullable Stats> stats;
+    private final Supplier<Stats> stats;
     private final LongSupplier activity;
     private final LongPredicate room;
 
@@ -48,12 +47,11 @@ public final class StatsFile {
     /**
      * Creates an instance that writes nothing until {@link #update}.
      *
-     * @param stats returns null while the keydir is loading
+     * @param stats must not wait for the keydir to load
      * @param activity a cheap value that changes whenever the store is used
      * @param room tests whether the disk has room for a file of the given size
      */
-    public StatsFile(
-            StoreDirectory directory, Supplier<@Nullable Stats> stats, LongSupplier activity, LongPredicate room) {
+    public StatsFile(StoreDirectory directory, Supplier<Stats> stats, LongSupplier activity, LongPredicate room) {
         this.directory = directory;
         this.logger = new StoreLog(directory.path());
 
@@ -90,10 +88,7 @@ public final class StatsFile {
             return false;
         }
         try {
-            Stats now = stats.get();
-            if (now != null) {
-                replace(now);
-            }
+            replace(stats.get());
             return true;
         } finally {
             due = started + SHARE * (System.nanoTime() - started);

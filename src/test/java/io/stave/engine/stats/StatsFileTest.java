@@ -1,5 +1,6 @@
 package io.stave.engine.stats;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -13,6 +14,7 @@ import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.io.CrashState;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.SimulatedDirectory;
@@ -152,6 +154,27 @@ class StatsFileTest {
                     files.map(found -> found.getFileName().toString())
                             .filter(name -> name.startsWith(StatsFile.NAME))
                             .toList());
+        }
+    }
+
+    @Test
+    void statsFileExistsWhileTheKeydirLoads() throws Exception {
+        SimulatedDirectory disk = new SimulatedDirectory();
+        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+            store.put(KEY, new byte[100]);
+            StoreInternals.saveTables(store, table -> true);
+        }
+        GateDirectory directory = new GateDirectory(disk.afterCrash(CrashState.everything()));
+        GateDirectory.Gate load = directory.hold(
+                FileOp.OPEN, name -> Thread.currentThread().getName().equals("stave-keydir"));
+        try (Stave store = Engine.open(directory, OPTIONS, false)) {
+            try {
+                load.awaitArrivals(1);
+                Background.await(() -> assertDoesNotThrow(() -> directory.exists(StatsFile.NAME)));
+            } finally {
+                directory.open(load);
+            }
+            assertEquals(1, store.stats().keys());
         }
     }
 
