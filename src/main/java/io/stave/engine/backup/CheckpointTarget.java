@@ -249,6 +249,9 @@ final class CheckpointTarget implements Closeable {
     private Manifest withHistory(Manifest next, Manifest source, long version) {
         // A restore copies a whole store, whose newest record a merge may have dropped.
         long last = becomesStore ? Math.max(version, source.history().last()) : version;
+        if (becomesStore && source.mayHaveBeenRepairedAfter(last)) {
+            return next; // a fork would hide that, and only an open of the source deletes its tables
+        }
         long ceiling = Math.max(next.sequenceCeiling(), last + 1); // an empty fork epoch would be discarded
         return next.withSequenceCeiling(ceiling).withHistory(source.history().fork(last, next.storeId(), ceiling));
     }

@@ -20,6 +20,7 @@ import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
+import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
@@ -30,6 +31,7 @@ import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 
 /**
@@ -147,7 +149,11 @@ public final class Recovery {
     private Recovered recover(Manifest manifest, KeyHash hash, KeydirLoad load, boolean created) throws IOException {
         boolean clean = manifest.segments().stream().allMatch(ListedSegment::isSealed);
         RecoveryPlan plan = new RecoveryInspection(directory, manifest, progress).inspect(load);
-        Manifest next = act(plan, manifest, load.image());
+        // Only this open can tell that a table is unusable, and another keydir does not validate them.
+        Collection<String> unusableTables = load.keydir() instanceof CompactKeydir
+                ? load.image().rejected().keySet()
+                : KeydirImage.files(directory);
+        Manifest next = act(plan, manifest, unusableTables);
         List<Segment> mapped = new ArrayList<>();
         try {
             map(next.storeId(), plan, mapped, !load.isDeferred());
@@ -180,9 +186,9 @@ public final class Recovery {
         }
     }
 
-    private Manifest act(RecoveryPlan plan, Manifest manifest, KeydirImage image) throws IOException {
+    private Manifest act(RecoveryPlan plan, Manifest manifest, Collection<String> unusableTables) throws IOException {
         progress.begin(Phase.ACT, 0);
-        image.rejected().keySet().forEach(this::delete);
+        unusableTables.forEach(this::delete);
         for (ListedSegment segment : plan.segments()) {
             if (plan.unsealed().contains(segment.id())) {
                 cut(directory, SegmentNames.segment(segment.id()), segment.length());

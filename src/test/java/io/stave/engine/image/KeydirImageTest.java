@@ -1,5 +1,6 @@
 package io.stave.engine.image;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -22,7 +23,12 @@ import io.stave.engine.StoreInternals;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.image.KeydirImage;
 import io.stave.engine.format.image.TableFile;
+import io.stave.engine.format.manifest.History;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.manifest.RetentionState;
+import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.SimulatedDirectory;
@@ -40,6 +46,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
@@ -192,6 +199,58 @@ class KeydirImageTest {
         disk = copy();
         ManifestFile.install(disk, ManifestFile.read(disk).next().withRetention(null));
         assertRejected("repaired");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"nothing", "checkpoint", "restore"})
+    void imageIsRejectedAfterAnEarlierReleaseHasRepairedAndOpenedTheStore(String copiedBy, @TempDir Path root)
+            throws IOException {
+        Path path = root.resolve("store");
+        try (Stave store = Engine.open(openDirectory(path), OPTIONS, true)) {
+            fill(store, 1);
+            store.put(key(0), new byte[4096]); // in a segment of its own
+            StoreInternals.saveTables(store, table -> table == StoreInternals.tableOf(store, key(0)));
+            if (copiedBy.equals("checkpoint")) {
+                path = root.resolve("checkpoint");
+                store.checkpointCopy(path);
+            }
+        }
+        try (StoreDirectory directory = openDirectory(path)) {
+            Manifest before = ManifestFile.read(directory);
+            List<ListedSegment> intact =
+                    before.segments().subList(0, before.segments().size() - 1);
+            directory.delete(
+                    SegmentNames.segment(before.segments().get(intact.size()).id()));
+            ManifestFile.install(directory, openedByAnEarlierRelease(before.withSegments(intact)));
+        }
+        if (copiedBy.equals("restore")) {
+            Stave.restore(path, root.resolve("restored"));
+            path = root.resolve("restored");
+        }
+        for (int open = 0; open < 2; open++) {
+            try (Stave store = Engine.open(openDirectory(path), OPTIONS, true)) {
+                assertArrayEquals(new byte[201], store.get(key(0)));
+                assertFalse(store.recoveryReport().keydirRestored());
+            }
+        }
+    }
+
+    /** Returns the MANIFEST after an open by release 0.4 that found no retention state. */
+    private static Manifest openedByAnEarlierRelease(Manifest manifest) {
+        List<History.Epoch> epochs = new ArrayList<>(manifest.history().epochs());
+        epochs.add(new History.Epoch(4, manifest.sequenceCeiling()));
+        return manifest.withHistory(new History(epochs))
+                .withRetention(new RetentionState(manifest.sequenceCeiling(), RetentionState.NEVER, List.of()));
+    }
+
+    @Test
+    void imageSurvivesLaterOpensThatDropTombstones() {
+        run(KeydirImageTest::fillAndSave);
+        run(store -> {
+            store.delete(key(0));
+            assertEquals(1, store.merge().tombstonesDropped());
+        });
+        assertNull(assertSameAsHints().keydirRejected());
     }
 
     @Test

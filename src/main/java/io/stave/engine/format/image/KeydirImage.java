@@ -141,10 +141,9 @@ public final class KeydirImage {
         boolean sameEpoch = history.idAt(header.lastSequence()) == header.epoch()
                 && (header.epoch() != History.UNRECORDED || manifest.knows(header.storeId()));
         require(sameEpoch, "it reflects writes that are not in this store's history");
-        // A repair by an earlier release leaves the image behind, but clears the retention state.
         require(
-                manifest.retention() != null || history.endsWithForkOf(manifest.storeId()),
-                "the store was repaired since");
+                !manifest.mayHaveBeenRepairedAfter(header.lastSequence()),
+                "an earlier release may have repaired the store since");
     }
 
     /** Returns which of the current segments a table knows, and collects their statistics. */

@@ -23,8 +23,18 @@ public record History(List<Epoch> epochs) {
     /** The id for sequences that were written before a history was recorded. */
     public static final long UNRECORDED = 0;
 
+    /** The low bits of the id of every epoch that release 0.6 or later starts. Earlier ones choose them at random. */
+    private static final long TAG = 0x53_54_56;
+
+    private static final long TAG_MASK = 0xFF_FF_FF;
+
     /** One open of the store, covering the sequences after the previous epoch up to {@code last}. */
-    public record Epoch(long id, long last) {}
+    public record Epoch(long id, long last) {
+
+        boolean isTagged() {
+            return (id & TAG_MASK) == TAG;
+        }
+    }
 
     public History {
         epochs = List.copyOf(epochs);
@@ -105,9 +115,11 @@ public record History(List<Epoch> epochs) {
      * Ends the last epoch at {@link #last()} and starts a new one. Sequences lost or skipped in a crash fall into the
      * new epoch, so they are not confused with ones that a follower has already seen.
      *
+     * @param seed determines the new epoch's id
      * @param ceiling an upper bound on all sequences used so far
      */
-    public History opened(long id, long ceiling) {
+    public History opened(long seed, long ceiling) {
+        long id = ((seed * 0x9E37_79B9_7F4A_7C15L) & ~TAG_MASK) | TAG; // the product spreads the low bits upward
         List<Epoch> next = new ArrayList<>(epochs);
         if (next.isEmpty() && ceiling > 0) {
             next.add(new Epoch(UNRECORDED, ceiling));

@@ -175,6 +175,27 @@ public record Manifest(
         return id.equals(storeId) || origins.contains(id);
     }
 
+    /**
+     * Whether a repair may have dropped records since this sequence was written, and left the keydir image behind, as
+     * releases up to 0.4 do. A repair clears the retention state, and the next open restarts it at the ceiling. Merges
+     * raise it too, so that counts only if an earlier release has opened the store since.
+     */
+    public boolean mayHaveBeenRepairedAfter(long sequence) {
+        boolean checkpoint = history.endsWithForkOf(storeId)
+                && segments.stream().noneMatch(segment -> segment.storeId().equals(storeId));
+        if (retention == null && !checkpoint) {
+            return true;
+        }
+        List<History.Epoch> epochs = history.epochs();
+        return (retention == null || retention.from() >= sequence)
+                && epochs.subList(epochs.size() - history.epochsAfter(sequence), epochs.size()).stream()
+                        .anyMatch(epoch -> !epoch.isTagged() && !isFork(epoch));
+    }
+
+    private boolean isFork(History.Epoch epoch) {
+        return epoch.id() == storeId.high() || origins.stream().anyMatch(origin -> epoch.id() == origin.high());
+    }
+
     /** Returns the segment with that id, if it is listed. */
     public Optional<ListedSegment> segment(long id) {
         return segments.stream().filter(segment -> segment.id() == id).findFirst();
