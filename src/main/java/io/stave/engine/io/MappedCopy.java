@@ -22,19 +22,40 @@ public final class MappedCopy {
     private MappedCopy() {}
 
     /**
-     * Copies at least eight bytes to the start of {@code target}. The caller must still verify them.
+     * Copies to the start of {@code target}. The caller must still verify the bytes.
      *
      * @throws InternalError if the disk failed or the file was truncated
      */
-    @SuppressWarnings("ReachabilityFenceUsage") // only keeps the allocation
     public static void copy(ByteBuffer mapped, int offset, byte[] target, int length) {
-        int tail = length - Long.BYTES;
-        LONG.set(target, 0, UNWRITTEN);
-        LONG.set(target, tail, UNWRITTEN);
-        mapped.get(offset, target, 0, length);
-        if ((long) LONG.get(target, 0) == UNWRITTEN || (long) LONG.get(target, tail) == UNWRITTEN) {
-            // Even compiled code calls into the VM for a nested array of variable length.
-            Reference.reachabilityFence(new byte[length & 1][0]);
+        copy(mapped, offset, target, 0, length);
+    }
+
+    /** The same for the position of a buffer, which does not advance. */
+    public static void copy(ByteBuffer mapped, int offset, ByteBuffer target, int length) {
+        if (target.hasArray()) {
+            copy(mapped, offset, target.array(), target.arrayOffset() + target.position(), length);
+        } else {
+            target.put(target.position(), mapped, offset, length);
+            throwPendingError(length);
         }
+    }
+
+    private static void copy(ByteBuffer mapped, int offset, byte[] target, int at, int length) {
+        boolean marked = length >= 2 * Long.BYTES;
+        int tail = at + length - Long.BYTES;
+        if (marked) {
+            LONG.set(target, at, UNWRITTEN);
+            LONG.set(target, tail, UNWRITTEN);
+        }
+        mapped.get(offset, target, at, length);
+        if (!marked || (long) LONG.get(target, at) == UNWRITTEN || (long) LONG.get(target, tail) == UNWRITTEN) {
+            throwPendingError(length);
+        }
+    }
+
+    /** Even compiled code calls into the VM for a nested array of variable length. */
+    @SuppressWarnings("ReachabilityFenceUsage") // only keeps the allocation
+    static void throwPendingError(int variable) {
+        Reference.reachabilityFence(new byte[variable & 1][0]);
     }
 }

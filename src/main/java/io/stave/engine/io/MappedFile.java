@@ -39,7 +39,7 @@ public final class MappedFile implements ReadableFile {
             return 0;
         }
         try {
-            target.put(target.position(), bytes, (int) position, length);
+            MappedCopy.copy(bytes, (int) position, target, length);
         } catch (InternalError e) {
             throw new IOException(
                     name + ": the " + length + " bytes at offset " + position

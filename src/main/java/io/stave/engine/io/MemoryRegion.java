@@ -54,6 +54,7 @@ final class MemoryRegion {
         for (int at = touched; at >= 0 && at < bytes; at += PAGE) {
             buffer.put(at, (byte) 0);
         }
+        MappedCopy.throwPendingError(bytes);
         touched = Math.max(touched, (int) Math.min(bytes + PAGE - 1L & -PAGE, buffer.capacity()));
     }
 }

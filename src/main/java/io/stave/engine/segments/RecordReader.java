@@ -7,6 +7,7 @@ import io.stave.engine.format.segment.CompressedRecords;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.io.MappedCopy;
 import io.stave.engine.io.Mapping;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -92,7 +93,7 @@ public final class RecordReader {
                         : Arrays.copyOfRange(head, headLength, length);
             }
             byte[] value = new byte[length - headLength];
-            bytes.get(start + headLength, value);
+            MappedCopy.copy(bytes, start + headLength, value, value.length);
             crc.update(head, RecordFormat.CHECKED_FROM, headLength - RecordFormat.CHECKED_FROM);
             crc.update(value);
             checkCrc(segment, offset);
@@ -163,7 +164,7 @@ public final class RecordReader {
             int keyLength = RecordFormat.keyLength(headView, 0);
             int keyAt = RecordFormat.keyOffset(offset, RecordFormat.flags(headView, 0));
             byte[] key = new byte[Math.min(keyLength, Math.max(0, offset + length - keyAt))];
-            bytes.get(keyAt, key);
+            MappedCopy.copy(bytes, keyAt, key, key.length);
             return value(segment, offset, length, key, 0, key.length);
         } catch (InternalError e) {
             throw unreadable(segment, offset, length, e);
@@ -175,7 +176,7 @@ public final class RecordReader {
         try {
             ByteBuffer bytes = source(segment, offset, length, fetched);
             byte[] copy = new byte[length];
-            bytes.get(start, copy);
+            MappedCopy.copy(bytes, start, copy, length);
             ByteBuffer record = ByteBuffer.wrap(copy).order(ByteOrder.LITTLE_ENDIAN);
             int expected = RecordFormat.storedChecksum(record, 0);
             int actual = RecordFormat.checksum(crc, record, 0, length)
@@ -276,7 +277,7 @@ public final class RecordReader {
             head = new byte[Math.max(wanted, 2 * head.length)];
             headView = ByteBuffer.wrap(head).order(ByteOrder.LITTLE_ENDIAN);
         }
-        bytes.get(start, head, 0, wanted);
+        MappedCopy.copy(bytes, start, head, wanted);
         int flags = RecordFormat.flags(headView, 0);
         int claimedKey = RecordFormat.keyLength(headView, 0);
         headLength = RecordFormat.keyOffset(0, flags) + claimedKey;
@@ -292,7 +293,7 @@ public final class RecordReader {
 
     private void copyHeader(Segment segment, ByteBuffer bytes, int offset, int length) {
         checkInside(segment, bytes, offset, length);
-        bytes.get(offset, head, 0, RecordFormat.HEADER_LENGTH);
+        MappedCopy.copy(bytes, offset, head, RecordFormat.HEADER_LENGTH);
     }
 
     private static void checkInside(Segment segment, ByteBuffer bytes, int offset, int length) {
@@ -350,7 +351,7 @@ public final class RecordReader {
         }
         for (int done = 0; done < length; ) {
             int n = Math.min(copy.length, length - done);
-            bytes.get(from + done, copy, 0, n);
+            MappedCopy.copy(bytes, from + done, copy, n);
             crc.update(copy, 0, n);
             done += n;
         }

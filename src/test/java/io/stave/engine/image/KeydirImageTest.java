@@ -29,6 +29,7 @@ import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.ColdReader;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.SimulatedDirectory;
@@ -311,6 +312,26 @@ class KeydirImageTest {
             Files.write(root.resolve(TableFile.name(table)), new byte[0]);
             assertEquals(expected, contents(store));
             assertTrue(store.recoveryReport().keydirRejected().contains("truncated"));
+        }
+    }
+
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "a mapped file cannot be truncated")
+    void tableWhoseHeaderCannotBeReadIsRejected(@TempDir Path root) throws IOException {
+        try (Stave store = Engine.open(openDirectory(root), OPTIONS, true)) {
+            fill(store, 1);
+            StoreInternals.saveTables(store, table -> table == 0);
+        }
+        try (StoreDirectory directory = openDirectory(root)) {
+            Manifest manifest = ManifestFile.read(directory);
+            KeydirImage image = KeydirImage.map(directory);
+            try {
+                directory.truncate(TableFile.name(0), 0);
+                image.validate(manifest, manifest.secret().hash(), manifest.segments(), ColdReader.NEVER);
+                assertTrue(image.rejected().get(TableFile.name(0)).contains("the disk failed"));
+            } finally {
+                image.release();
+            }
         }
     }
 

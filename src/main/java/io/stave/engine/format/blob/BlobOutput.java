@@ -1,6 +1,7 @@
 package io.stave.engine.format.blob;
 
 import io.stave.engine.io.FileHeader;
+import io.stave.engine.io.MappedCopy;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
@@ -61,7 +62,9 @@ public final class BlobOutput implements Closeable {
             return chunk;
         }
         try {
-            return ByteBuffer.allocate(chunk.remaining()).put(chunk.duplicate()).flip();
+            byte[] copy = new byte[chunk.remaining()];
+            MappedCopy.copy(chunk, chunk.position(), copy, copy.length);
+            return ByteBuffer.wrap(copy);
         } catch (InternalError e) {
             throw new IOException("the value cannot be read", e);
         }
