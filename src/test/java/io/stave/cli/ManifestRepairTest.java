@@ -240,6 +240,24 @@ class ManifestRepairTest {
     }
 
     @Test
+    void inputOfMissingOutputSuppliesItsKeysAndReportsThem() throws IOException {
+        Path input = sample.files(".seg").get(0);
+        byte[] content = Files.readAllBytes(input);
+        sample.run(0, "merge");
+        for (Path file : sample.files("")) {
+            if (file.toString().matches(".*\\.(seg|hint)")) {
+                Files.delete(file);
+            }
+        }
+        Files.write(input, content);
+        String report = sample.run(0, "repair");
+        assertContains("old3 ", report.substring(report.indexOf("unconfirmed keys")));
+        try (Stave store = sample.open()) {
+            assertArrayEquals(SampleStore.bytes(sample.expected.get("old4")), store.get(SampleStore.bytes("old4")));
+        }
+    }
+
+    @Test
     void olderCopyOfAllFilesDoesNotResurrectKeysUnnoticed() throws IOException {
         sample.run(0, "merge");
         Map<Path, String> older = sample.image();

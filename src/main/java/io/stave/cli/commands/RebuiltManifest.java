@@ -1,7 +1,6 @@
 package io.stave.cli.commands;
 
 import io.stave.cli.common.ByteEncoding;
-import io.stave.cli.common.KeySpaces;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
@@ -22,26 +21,20 @@ public record RebuiltManifest(
         int intactSegments,
         long lastVersion,
         List<Rebuild.Leftover> leftovers,
-        List<Undecided> undecided,
+        List<ReportedKey> undecided,
         List<String> warnings) {
-
-    /** A key that is left absent, and where its value is in quarantine. */
-    public record Undecided(String key, long version, String file, long offset) {}
 
     static @Nullable RebuiltManifest of(RepairPlan plan, ByteEncoding encoding) {
         Rebuild rebuild = plan.rebuild();
         if (rebuild == null) {
             return null;
         }
-        List<Undecided> undecided = rebuild.undecided().stream()
-                .map(put -> new Undecided(encoding.show(put.key()), put.version(), put.file(), put.offset()))
-                .toList();
         return new RebuiltManifest(
                 rebuild.reason(),
                 plan.manifest().segments().size(),
                 plan.manifest().sequenceCeiling(),
                 rebuild.leftovers(),
-                undecided,
+                ReportedKey.of(rebuild.undecided(), encoding),
                 rebuild.warnings());
     }
 
@@ -58,17 +51,6 @@ public record RebuiltManifest(
         printer.heading("undecided keys");
         printer.line("The files cannot tell whether these keys were deleted before a merge, so they are left absent.");
         printer.line("'stave segment dump' reads their values from the files in quarantine.");
-        for (Undecided put : undecided.subList(0, Math.min(RepairCommand.MAX_KEYS_SHOWN, undecided.size()))) {
-            printer.line(
-                    "key",
-                    KeySpaces.readable(put.key, encoding)
-                            + printer.style().dim("  " + put.file + " at offset " + put.offset));
-        }
-        if (undecided.size() > RepairCommand.MAX_KEYS_SHOWN) {
-            printer.line(
-                    "",
-                    "and " + Units.count(undecided.size() - RepairCommand.MAX_KEYS_SHOWN)
-                            + " more: --json lists them all");
-        }
+        ReportedKey.show(undecided, printer, encoding);
     }
 }

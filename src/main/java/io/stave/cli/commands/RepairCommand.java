@@ -36,6 +36,9 @@ import picocli.CommandLine.Option;
                     + " the hint names them. A key whose newest record is lost no longer exists afterwards. If no"
                     + " hint names the lost records, an older or deleted value may reappear.",
             "",
+            "Lost records are taken from the leftovers of merges, if there are any. Keys that this may bring back"
+                    + " after a delete are listed.",
+            "",
             "A missing, damaged or stale MANIFEST is rebuilt from the segments, and so are hints."
                     + " Unusable tables of the keydir image are deleted.",
             "",
@@ -64,6 +67,7 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
      * @param manifest null unless the MANIFEST is rebuilt
      * @param hints the damaged hints of intact segments
      * @param tables the unusable tables of the keydir image
+     * @param unconfirmed the keys that are kept, but may have been deleted
      */
     public record Findings(
             String store,
@@ -72,7 +76,8 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
             @Nullable Long keys,
             @Nullable RebuiltManifest manifest,
             List<String> hints,
-            List<String> tables)
+            List<String> tables,
+            List<ReportedKey> unconfirmed)
             implements HasExitCode {
 
         @Override
@@ -156,7 +161,8 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
                 plan.hints().stream()
                         .map(segment -> HintFile.name(segment.id()))
                         .toList(),
-                plan.tables());
+                plan.tables(),
+                ReportedKey.of(plan.unconfirmed(), bytes.form()));
     }
 
     private Findings.Segment segment(Damage damage) {
@@ -208,6 +214,11 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
                                 + ": torn tail, never known to be durable; opening the store also truncates it");
             }
             keys(segment, printer);
+        }
+        if (!found.unconfirmed().isEmpty()) {
+            printer.heading("unconfirmed keys");
+            printer.line("These keys are kept, but may have been deleted: not all later writes are in the files.");
+            ReportedKey.show(found.unconfirmed(), printer, bytes.form());
         }
         printer.heading(found.done() ? "repaired" : "a repair would do this; nothing was changed");
         String quarantine = Text.safe(found.store()) + "/" + Repair.QUARANTINE;

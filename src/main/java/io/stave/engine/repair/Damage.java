@@ -1,12 +1,13 @@
 package io.stave.engine.repair;
 
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.SegmentNames;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A damaged segment and what can be salvaged from it.
+ * A damaged segment and what can be salvaged from it, or a {@linkplain SpareSegments spare} and what it supplies.
  *
  * @param segment its MANIFEST entry
  * @param file its file name
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param cut the torn tail of an unsealed segment, which was never known to be durable and which an open would also
  *     truncate; null if there is none
  * @param records the hint file's entries within the lost ranges; null if there is no valid hint file
- * @param duplicates the sequences of valid records that are dropped because another segment has them, or null
+ * @param duplicates the sequences of valid records that are dropped because the store does not need them, or null
  */
 public record Damage(
         ListedSegment segment,
@@ -33,6 +34,17 @@ public record Damage(
 
     /** The reason given for an intact unsealed segment when another one is damaged. */
     static final String COLLATERAL = "it is intact, but is rewritten along with a damaged segment";
+
+    private static final String SUPPLIER = "it is not part of the store, but has records that replace lost ones";
+
+    static Damage supplier(ListedSegment spare, long records) {
+        String file = SegmentNames.segment(spare.id());
+        return new Damage(spare, file, SUPPLIER, Salvage.WHOLE_FILE, records, List.of(), null, List.of(), null);
+    }
+
+    boolean isSupplier() {
+        return reason.equals(SUPPLIER);
+    }
 
     /** Whether the segment is included only because another one is damaged. */
     boolean isCollateral() {

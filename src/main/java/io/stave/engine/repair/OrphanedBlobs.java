@@ -2,10 +2,8 @@ package io.stave.engine.repair;
 
 import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.format.blob.BlobReference;
-import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
-import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 import java.util.HashSet;
@@ -20,14 +18,10 @@ import java.util.TreeSet;
  */
 final class OrphanedBlobs {
 
-    private final StoreDirectory directory;
-    private final RepairPlan plan;
     private final Set<Long> referred = new HashSet<>();
     private final SequenceSet undecided = new SequenceSet();
 
-    private OrphanedBlobs(StoreDirectory directory, RepairPlan plan) {
-        this.directory = directory;
-        this.plan = plan;
+    private OrphanedBlobs(RepairPlan plan) {
         plan.undecided().forEach(key -> undecided.add(key.version()));
     }
 
@@ -41,8 +35,8 @@ final class OrphanedBlobs {
         }
         blobs.removeAll(uploads);
         if (!blobs.isEmpty()) {
-            OrphanedBlobs orphans = new OrphanedBlobs(directory, plan);
-            orphans.readAll();
+            OrphanedBlobs orphans = new OrphanedBlobs(plan);
+            plan.walk(directory, file -> record -> orphans.refer(record, file));
             blobs.removeAll(orphans.referred);
         }
         return blobs.stream().map(BlobNames::blob).toList();
@@ -50,24 +44,6 @@ final class OrphanedBlobs {
 
     private static void add(OptionalLong id, Set<Long> ids) {
         id.ifPresent(ids::add);
-    }
-
-    private void readAll() throws IOException {
-        Set<ListedSegment> intact = new HashSet<>(plan.manifest().segments());
-        for (Damage damage : plan.damages()) {
-            intact.remove(damage.segment());
-            if (damage.kept() > 0) {
-                read(damage.segment(), damage.end());
-            }
-        }
-        for (ListedSegment segment : intact) {
-            read(segment, segment.isSealed() ? segment.length() : Salvage.WHOLE_FILE);
-        }
-    }
-
-    private void read(ListedSegment segment, long end) throws IOException {
-        new Salvage(directory, plan.manifest().sequenceCeiling(), segment, end)
-                .walk(record -> refer(record, SegmentNames.segment(segment.id())));
     }
 
     private void refer(RecordCursor record, String file) {

@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The newest record of each key wins, so the store is the union of its segments, except for:
  *
  * <ul>
- *   <li>segments that {@link MergedFile} shows to be obsolete, whose puts may have lost their tombstones (I6);
+ *   <li>segments that {@link MergedFile} shows to be obsolete, whose puts may have lost their tombstones (I6). They
+ *       serve as {@link SpareSegments};
  *   <li>second copies of a record, which an interrupted merge leaves (I3);
  *   <li>the torn tail of the log, which recovery would also drop (I4).
  * </ul>
@@ -58,8 +59,7 @@ final class RebuildInspection {
     private final SegmentScanner scanner = new SegmentScanner();
 
     private final SequenceSet seen = new SequenceSet();
-    private final SequenceSet copied = new SequenceSet();
-    private final NavigableMap<String, Salvage> contents = new TreeMap<>();
+    private final UnrecordedMerges merges;
 
     private final List<ListedSegment> intact = new ArrayList<>();
     private final List<Damage> damages = new ArrayList<>();
@@ -69,6 +69,8 @@ final class RebuildInspection {
         this.directory = directory;
         this.files = files;
         this.merged = files.merged();
+        // With a list, only a copy explains that inputs of an unrecorded merge are missing.
+        this.merges = new UnrecordedMerges(merged != null);
         this.warnings = new RebuildWarnings(directory, files);
     }
 
@@ -79,17 +81,18 @@ final class RebuildInspection {
      * @throws CorruptionException if a segment was renamed or comes from an unrelated store
      */
     static RepairPlan plan(StoreDirectory directory, String reason) throws IOException {
-        return new RebuildInspection(directory, SegmentDiscovery.of(directory)).plan(reason);
+        return new RebuildInspection(directory, SegmentDiscovery.of(directory).withNewestList()).plan(reason);
     }
 
     private RepairPlan plan(String reason) throws IOException {
         leftovers.addAll(files.unidentified());
         NavigableMap<Long, FoundSegment> live = new TreeMap<>();
+        List<FoundSegment> spares = new ArrayList<>();
         for (FoundSegment segment : files.segments().values()) {
             if (!isObsolete(segment)) {
                 live.put(segment.id(), segment);
             } else if (directory.exists(segment.name())) {
-                leftovers.add(new Rebuild.Leftover(segment.name(), "obsolete according to " + MergedFile.NAME));
+                spares.add(segment);
             }
         }
         Map<Long, LogPart> tail = tail(live);
@@ -99,9 +102,26 @@ final class RebuildInspection {
         }
         // A record is not lost if another segment has a copy.
         damages.replaceAll(damage -> damage.withRecords(record -> seen.add(record.version())));
-        List<Rebuild.UndecidedKey> undecided = copied.size() == 0 ? List.of() : UndecidedKeys.find(contents, copied);
-        Rebuild rebuild = new Rebuild(reason, List.copyOf(leftovers), undecided, warnings.list(damages));
-        return new RepairPlan(manifest(), List.copyOf(damages), List.of(), List.of(), rebuild);
+        return complete(
+                new RepairPlan(manifest(), List.copyOf(damages), List.of(), List.of(), null, List.of()),
+                spares,
+                reason);
+    }
+
+    /** Adds what the spares supply, and the keys whose fate the files leave open. */
+    private RepairPlan complete(RepairPlan union, List<FoundSegment> spares, String reason) throws IOException {
+        DoubtfulPuts doubtful = new DoubtfulPuts();
+        RepairPlan plan = merged == null ? union : SpareSegments.supply(directory, union, merged, spares, doubtful);
+        Set<String> rewritten = Set.copyOf(plan.replaced());
+        spares.stream()
+                .filter(spare -> !rewritten.contains(spare.name()))
+                .forEach(spare -> leftovers.add(new Rebuild.Leftover(spare.name(), "it is obsolete")));
+        merges.collect(doubtful);
+        List<KeyRecord> puts = doubtful.newest(directory, plan);
+        List<KeyRecord> undecided = puts.stream().filter(merges::wasDropped).toList();
+        return plan.with(
+                new Rebuild(reason, List.copyOf(leftovers), undecided, warnings.list(damages)),
+                puts.stream().filter(put -> !merges.wasDropped(put)).toList());
     }
 
     private boolean isObsolete(FoundSegment segment) throws IOException {
@@ -186,12 +206,10 @@ final class RebuildInspection {
         salvage.walk(record -> {
             if (!seen.add(record.sequence())) {
                 duplicates.add(record.sequence());
-                if (segment.isSealed()) {
-                    copied.add(record.sequence());
-                }
+                merges.shared(record.sequence());
             }
         });
-        contents.put(segment.name(), salvage);
+        merges.add(segment, salvage, duplicates);
         if (salvage.kept() > 0) {
             warnings.found(segment, lastSequence);
         }

@@ -85,7 +85,7 @@ final class RebuildWarnings {
         }
         if (!missing.isEmpty()) {
             warnings.add("segments are missing: " + String.join(", ", missing)
-                    + ". Unless they were merged, their records are lost, and older or deleted values may be back");
+                    + ". Records that no other file has are lost, and older or deleted values may be back");
         }
         if (damages.stream().anyMatch(damage -> damage.cut() != null)) {
             warnings.add("without the MANIFEST and a hint, damage after the last sync marker looks like a torn tail."

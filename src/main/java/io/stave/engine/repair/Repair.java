@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>Keep every file that will be replaced, and any unreferenced blobs, in {@code quarantine/}.
- *   <li>Write the valid records of damaged segments to new segments, and sync them.
+ *   <li>Write the valid records of damaged segments, and those that {@link SpareSegments} supply, to new segments, and
+ *       sync them.
  *   <li>If the MANIFEST is rebuilt, durably delete all hints, whose filters depend on the old secret.
  *   <li>Install a MANIFEST that lists the new segments instead.
  *   <li>Delete the replaced files, and write the missing hints.
@@ -212,7 +213,7 @@ public final class Repair {
         long sequence = plan.manifest().sequenceCeiling();
         try (SegmentWriter tombstones = SegmentWriter.create(
                 directory, plan.manifest().storeId(), id, Long.MAX_VALUE, null, WritableFile::write)) {
-            for (Rebuild.UndecidedKey undecided : plan.undecided()) {
+            for (KeyRecord undecided : plan.undecided()) {
                 tombstones.appendTombstone(ByteBuffer.wrap(undecided.key()), 0, undecided.key().length, sequence--);
             }
             return tombstones.finish();

@@ -69,7 +69,27 @@ final class RepairInspection {
         inspection.inspect();
         List<String> tables =
                 List.copyOf(ImageInspection.of(directory).unusable().keySet());
-        return new RepairPlan(manifest, List.copyOf(inspection.damages), List.copyOf(inspection.hints), tables, null);
+        RepairPlan plan = new RepairPlan(
+                manifest, List.copyOf(inspection.damages), List.copyOf(inspection.hints), tables, null, List.of());
+        return plan.damages().isEmpty() ? plan : inspection.withSpares(plan);
+    }
+
+    private RepairPlan withSpares(RepairPlan plan) throws IOException {
+        try {
+            List<FoundSegment> spares = new ArrayList<>();
+            for (FoundSegment found : SegmentDiscovery.of(directory).segments().values()) {
+                if (manifest.segment(found.id()).isEmpty()
+                        && manifest.knows(found.storeId())
+                        && directory.exists(found.name())) {
+                    spares.add(found);
+                }
+            }
+            DoubtfulPuts doubtful = new DoubtfulPuts();
+            RepairPlan supplied = SpareSegments.supply(directory, plan, manifest, spares, doubtful);
+            return supplied.with(null, doubtful.newest(directory, supplied));
+        } catch (NoSuchFileException e) {
+            return plan; // a writer has deleted a file during a dry run
+        }
     }
 
     private void inspect() throws IOException {

@@ -3,9 +3,16 @@ package io.stave.engine.repair;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.segment.RecordVisitor;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.StoreDirectory;
+import java.io.IOException;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -17,13 +24,15 @@ import org.jspecify.annotations.Nullable;
  * @param hints the intact segments whose hints are damaged
  * @param tables the file names of the unusable tables of the keydir image
  * @param rebuild null unless the MANIFEST is rebuilt
+ * @param unconfirmed the values that are kept, although a delete that no file has may have followed them
  */
 public record RepairPlan(
         Manifest manifest,
         List<Damage> damages,
         List<ListedSegment> hints,
         List<String> tables,
-        @Nullable Rebuild rebuild) {
+        @Nullable Rebuild rebuild,
+        List<KeyRecord> unconfirmed) {
 
     /** Whether there is nothing to repair. */
     public boolean isEmpty() {
@@ -35,7 +44,43 @@ public record RepairPlan(
         return !damages.isEmpty() || rebuild != null;
     }
 
-    List<Rebuild.UndecidedKey> undecided() {
+    RepairPlan withDamages(List<Damage> all) {
+        return new RepairPlan(manifest, List.copyOf(all), hints, tables, rebuild, unconfirmed);
+    }
+
+    RepairPlan with(@Nullable Rebuild newManifest, List<KeyRecord> values) {
+        return new RepairPlan(manifest, damages, hints, tables, newManifest, values);
+    }
+
+    /** The lost records that hints name. Tombstones take their place. */
+    List<Damage.LostRecord> lostRecords() {
+        return damages.stream()
+                .flatMap(damage -> damage.records() == null ? Stream.empty() : damage.records().stream())
+                .toList();
+    }
+
+    /** Visits the records that the repair keeps. {@code visitors} returns the visitor for a file name. */
+    void walk(StoreDirectory directory, Function<String, RecordVisitor> visitors) throws IOException {
+        Set<ListedSegment> intact = new LinkedHashSet<>(manifest.segments());
+        for (Damage damage : damages) {
+            intact.remove(damage.segment());
+            if (damage.kept() > 0) {
+                RecordVisitor visitor = visitors.apply(damage.file());
+                new Salvage(directory, manifest.sequenceCeiling(), damage.segment(), damage.end()).walk(record -> {
+                    if (!damage.isDuplicate(record.sequence())) {
+                        visitor.record(record);
+                    }
+                });
+            }
+        }
+        for (ListedSegment segment : intact) {
+            long end = segment.isSealed() ? segment.length() : Salvage.WHOLE_FILE;
+            new Salvage(directory, manifest.sequenceCeiling(), segment, end)
+                    .walk(visitors.apply(SegmentNames.segment(segment.id())));
+        }
+    }
+
+    List<KeyRecord> undecided() {
         return rebuild == null ? List.of() : rebuild.undecided();
     }
 
@@ -57,16 +102,19 @@ public record RepairPlan(
                         .isPresent())
                 .toList();
         boolean unsealed = listed.stream().anyMatch(damage -> !damage.segment().isSealed() && !damage.isCollateral());
+        List<Damage> confirmed = listed.stream()
+                .filter(damage -> !damage.isSupplier() && (unsealed || !damage.isCollateral()))
+                .toList();
+        Stream<Damage> suppliers = damages.stream().filter(damage -> damage.isSupplier() && !confirmed.isEmpty());
         return new RepairPlan(
                 manifest,
-                listed.stream()
-                        .filter(damage -> unsealed || !damage.isCollateral())
-                        .toList(),
+                Stream.concat(confirmed.stream(), suppliers).toList(),
                 hints.stream()
                         .filter(segment -> later.segment(segment.id()).isPresent())
                         .toList(),
                 tables,
-                null);
+                null,
+                confirmed.isEmpty() ? List.of() : unconfirmed);
     }
 
     /** The damage descriptions by file name. */

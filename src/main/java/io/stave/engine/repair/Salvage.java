@@ -119,9 +119,6 @@ final class Salvage {
     /** Returns the segment's dictionary, or null if it is uncompressed or the dictionary is lost. */
     @Nullable
     Dictionary dictionary() throws IOException {
-        if (!segment.compression().isCompressed()) {
-            return null;
-        }
         try (ReadableFile file = directory.open(SegmentNames.segment(segment.id()))) {
             return CompressedRecords.readDictionary(file, segment.storeId(), segment.id());
         }

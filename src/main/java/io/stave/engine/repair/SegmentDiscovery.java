@@ -8,6 +8,7 @@ import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.hint.HintHeader;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.RecordSearch;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
@@ -58,12 +59,48 @@ final class SegmentDiscovery {
      * @throws io.stave.FormatVersionException if a newer release wrote a file
      */
     static SegmentDiscovery of(StoreDirectory directory) throws IOException {
-        SegmentDiscovery discovery = new SegmentDiscovery(directory, MergedFile.read(directory));
+        return of(directory, MergedFile.read(directory));
+    }
+
+    private static SegmentDiscovery of(StoreDirectory directory, @Nullable Manifest merged) throws IOException {
+        SegmentDiscovery discovery = new SegmentDiscovery(directory, merged);
         discovery.discover();
         return discovery;
     }
 
-    /** The content of {@link MergedFile}, unless that is unusable or belongs to an unrelated store. */
+    /**
+     * Lets the MANIFEST take the place of {@link MergedFile} if it is a newer list of the same segments, as it may be
+     * in a copy of a running store.
+     */
+    SegmentDiscovery withNewestList() throws IOException {
+        Manifest manifest;
+        try {
+            manifest = ManifestFile.read(directory);
+        } catch (CorruptionException | NoSuchFileException e) {
+            return this;
+        }
+        boolean newer = merged == null
+                || (merged.storeId().equals(manifest.storeId()) && merged.generation() < manifest.generation());
+        if (!newer
+                || writers().indexOf(manifest.storeId()) != 0
+                || manifest.segments().stream().anyMatch(this::contradicts)) {
+            return this;
+        }
+        // Its own ceiling also covers the outputs of later merges.
+        long lastListed =
+                manifest.segments().stream().mapToLong(ListedSegment::id).max().orElse(0);
+        return of(directory, manifest.copyWithIdCeiling(lastListed));
+    }
+
+    /** Whether the entry describes another segment with the same id, from a copy that has diverged. */
+    private boolean contradicts(ListedSegment listed) {
+        FoundSegment found = segments.get(listed.id());
+        return found != null && found.isSealed() && listed.isSealed() && found.digest() != listed.digest();
+    }
+
+    /**
+     * The content of {@link MergedFile} or its substitute, unless that is unusable or belongs to an unrelated store.
+     */
     @Nullable
     Manifest merged() {
         return merged != null && (writers.isEmpty() || writers.values().stream().anyMatch(merged::knows))

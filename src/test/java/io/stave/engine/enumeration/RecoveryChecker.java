@@ -18,7 +18,7 @@ import io.stave.engine.model.ImageChecks;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.StoreModel;
-import io.stave.engine.repair.Rebuild;
+import io.stave.engine.repair.KeyRecord;
 import io.stave.engine.repair.RepairPlan;
 import io.stave.engine.repair.SimulatedRepair;
 import io.stave.engine.segments.MergedFile;
@@ -120,7 +120,7 @@ final class RecoveryChecker {
         return directory.afterCrash(CrashState.everything());
     }
 
-    /** Without the MANIFEST, a repair must find what recovery finds, except for keys that it reports as undecided. */
+    /** Without the MANIFEST, a repair must find what recovery finds, except for the keys that it reports. */
     private void rebuildManifest(Map<Integer, ModelValue> contents) throws IOException {
         if (left.list().stream().noneMatch(name -> name.endsWith(".seg"))) {
             return;
@@ -131,13 +131,19 @@ final class RecoveryChecker {
         SimulatedDirectory quarantine = new SimulatedDirectory();
         RepairPlan plan = SimulatedRepair.run(directory, quarantine);
         Map<Integer, ModelValue> decided = new TreeMap<>(contents);
-        for (Rebuild.UndecidedKey undecided : plan.rebuild().undecided()) {
+        for (KeyRecord undecided : plan.rebuild().undecided()) {
             assertTrue(quarantine.exists(undecided.file()));
             decided.values().removeIf(value -> value.version() == undecided.version());
         }
         assertEquals(List.of(), directory.leaks());
         try (Stave store = open(directory.afterCrash(CrashState.syncedOnly()))) {
-            assertEquals(decided, StoreModel.contents(store), () -> "after rebuilding the MANIFEST: " + plan);
+            Map<Integer, ModelValue> found = new TreeMap<>(StoreModel.contents(store));
+            for (KeyRecord unconfirmed : left.exists(MergedFile.NAME) ? List.<KeyRecord>of() : plan.unconfirmed()) {
+                found.entrySet()
+                        .removeIf(entry -> entry.getValue().version() == unconfirmed.version()
+                                && !decided.containsKey(entry.getKey()));
+            }
+            assertEquals(decided, found, () -> "after rebuilding the MANIFEST: " + plan);
             // Chronicle Map may still scan once, because a repair's hints tell keys apart only by fingerprint.
             assertEquals(List.of(), store.recoveryReport().hintsRejected());
             for (SegmentStats segment : store.stats().segments()) {

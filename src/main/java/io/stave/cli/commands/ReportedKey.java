@@ -1,0 +1,32 @@
+package io.stave.cli.commands;
+
+import io.stave.cli.common.ByteEncoding;
+import io.stave.cli.common.KeySpaces;
+import io.stave.cli.terminal.ReportPrinter;
+import io.stave.cli.terminal.Units;
+import io.stave.engine.repair.KeyRecord;
+import java.util.List;
+
+/** A key that {@code stave repair} cannot vouch for, and the file in which it has found the value. */
+public record ReportedKey(String key, long version, String file, long offset) {
+
+    static List<ReportedKey> of(List<KeyRecord> puts, ByteEncoding encoding) {
+        return puts.stream()
+                .map(put -> new ReportedKey(encoding.show(put.key()), put.version(), put.file(), put.offset()))
+                .toList();
+    }
+
+    static void show(List<ReportedKey> keys, ReportPrinter printer, ByteEncoding encoding) {
+        for (ReportedKey put : keys.subList(0, Math.min(RepairCommand.MAX_KEYS_SHOWN, keys.size()))) {
+            printer.line(
+                    "key",
+                    KeySpaces.readable(put.key, encoding)
+                            + printer.style().dim("  " + put.file + " at offset " + put.offset));
+        }
+        if (keys.size() > RepairCommand.MAX_KEYS_SHOWN) {
+            printer.line(
+                    "",
+                    "and " + Units.count(keys.size() - RepairCommand.MAX_KEYS_SHOWN) + " more: --json lists them all");
+        }
+    }
+}

@@ -1,0 +1,153 @@
+package io.stave.engine.repair;
+
+import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.RetentionState;
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.io.StoreDirectory;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Replaces lost records with those of spare segments: files that are not part of the store, such as the inputs of a
+ * merge whose output a copy of the directory has missed. Read-only.
+ *
+ * <p>A spare's put may have lost its tombstone (I6), so spares supply no more than necessary:
+ *
+ * <ul>
+ *   <li>If a hint names the lost records, only copies of those.
+ *   <li>Otherwise every tombstone, and every put that is no newer than the lost data. Such a put is doubtful, unless
+ *       the files have every later sequence that could be its tombstone.
+ * </ul>
+ */
+final class SpareSegments {
+
+    private static final long UNBOUNDED = Long.MAX_VALUE;
+
+    private final StoreDirectory directory;
+    private final RepairPlan plan;
+
+    /** The sequences of the records that the store has, or gets from a spare. */
+    private final SequenceSet present = new SequenceSet();
+
+    /** The sequences of all records that are known, including those that spares do not supply. */
+    private final SequenceSet known = new SequenceSet();
+
+    /** The puts that a hint names as lost. */
+    private final SequenceSet wanted = new SequenceSet();
+
+    /** An upper bound on the sequences of lost records that no hint names, or 0 if there are none. */
+    private final long unnamedLoss;
+
+    private SpareSegments(StoreDirectory directory, RepairPlan plan, Manifest expected) {
+        this.directory = directory;
+        this.plan = plan;
+        this.unnamedLoss = unnamedLoss(plan, expected);
+    }
+
+    /**
+     * Returns the plan with an entry for each spare that supplies records.
+     *
+     * @param expected lists what the store should have, and none of the spares
+     */
+    static RepairPlan supply(
+            StoreDirectory directory,
+            RepairPlan plan,
+            Manifest expected,
+            List<FoundSegment> spares,
+            DoubtfulPuts doubtful)
+            throws IOException {
+        SpareSegments supply = new SpareSegments(directory, plan, expected);
+        if (spares.isEmpty() || (supply.unnamedLoss == 0 && plan.lostRecords().isEmpty())) {
+            return plan;
+        }
+        supply.readSequences(spares);
+        long lastUnknown = supply.lastUnknownSequence(expected.retention());
+        List<Damage> suppliers = new ArrayList<>();
+        for (FoundSegment spare : spares) {
+            Damage supplier = supply.take(spare, lastUnknown, doubtful);
+            if (supplier.kept() > 0) {
+                suppliers.add(supplier);
+            }
+        }
+        List<Damage> damages = new ArrayList<>(plan.damages());
+        damages.replaceAll(
+                damage -> damage.withRecords(lost -> lost.tombstone() || !supply.present.contains(lost.version())));
+        damages.addAll(suppliers);
+        return plan.withDamages(damages);
+    }
+
+    private static long unnamedLoss(RepairPlan plan, Manifest expected) {
+        Map<Long, Long> lengths = new HashMap<>();
+        plan.manifest().segments().forEach(segment -> lengths.put(segment.id(), segment.length()));
+        for (Damage damage : plan.damages()) {
+            lengths.put(damage.segment().id(), damage.records() == null ? -1 : damage.end());
+        }
+        return expected.segments().stream()
+                .filter(segment -> lengths.getOrDefault(segment.id(), 0L) < segment.length())
+                .mapToLong(segment -> segment.isSealed() ? segment.maxSequence() : UNBOUNDED)
+                .max()
+                .orElse(0);
+    }
+
+    private void readSequences(List<FoundSegment> spares) throws IOException {
+        plan.walk(directory, file -> record -> {
+            present.add(record.sequence());
+            known.add(record.sequence());
+        });
+        for (Damage.LostRecord lost : plan.lostRecords()) {
+            (lost.tombstone() ? present : wanted).add(lost.version());
+            known.add(lost.version());
+        }
+        for (FoundSegment spare : spares) {
+            salvage(spare).walk(record -> known.add(record.sequence()));
+        }
+    }
+
+    /** The highest sequence that may be a tombstone which is lost, or which a merge has dropped. */
+    private long lastUnknownSequence(@Nullable RetentionState retention) {
+        long sequence = retention == null ? UNBOUNDED : Math.max(retention.from(), unnamedLoss);
+        while (sequence > 0 && known.contains(sequence)) {
+            sequence--;
+        }
+        return sequence;
+    }
+
+    private Damage take(FoundSegment spare, long lastUnknown, DoubtfulPuts doubtful) throws IOException {
+        String name = spare.name();
+        SequenceSet skipped = new SequenceSet();
+        Salvage salvage = salvage(spare);
+        salvage.walk(record -> {
+            long sequence = record.sequence();
+            if (!isNeeded(record) || lacksBlob(name, record) || !present.add(sequence)) {
+                skipped.add(sequence);
+            } else if (!record.tombstone() && !wanted.contains(sequence) && sequence < lastUnknown) {
+                doubtful.add(name, record);
+            }
+        });
+        return Damage.supplier(spare.unsealed(), salvage.kept()).without(skipped);
+    }
+
+    /** A tombstone with the sequence of a lost put is a stand-in that an interrupted repair has written. */
+    private boolean isNeeded(RecordCursor record) {
+        if (wanted.contains(record.sequence())) {
+            return !record.tombstone();
+        }
+        return record.tombstone() ? unnamedLoss > 0 : record.sequence() <= unnamedLoss;
+    }
+
+    private boolean lacksBlob(String file, RecordCursor record) throws IOException {
+        return record.kind() == RecordFormat.BLOB
+                && !directory.exists(BlobReference.decode(record.value(), file, record.offset())
+                        .file());
+    }
+
+    private Salvage salvage(FoundSegment spare) {
+        return new Salvage(directory, plan.manifest().sequenceCeiling(), spare.unsealed(), Salvage.WHOLE_FILE);
+    }
+}
