@@ -40,7 +40,7 @@ public interface ReadOnlyStave extends StaveReader {
 
     /**
      * Advances to the latest durable state. On return, every write that the writer had marked as fsynced before the
-     * call is visible. If nothing has changed, this only checks two files. Otherwise it reads the new records and the
+     * call is visible. If nothing has changed, this reads only a few bytes. Otherwise it reads the new records and the
      * keys that merges have moved. After a repair or a rollback, or if over a quarter of a large store's keys have
      * changed or moved, the keydir is rebuilt, which takes as long as an open and temporarily needs memory for two
      * keydirs.
@@ -58,8 +58,9 @@ public interface ReadOnlyStave extends StaveReader {
 
     /**
      * Returns the version of the latest visible write. All writes with lower versions are visible too, and the result
-     * never decreases. To wait for a particular write, refresh until this reaches its version. A delete with a higher
-     * version may already be in effect if a merge has removed all traces of it.
+     * never decreases, unless the store is rolled back or a repair drops its newest writes. To wait for a particular
+     * write, refresh until this reaches its version. A delete with a higher version may already be in effect if a merge
+     * has removed all traces of it.
      *
      * @return the version, or {@link Stave#NO_VERSION} if the store was empty
      */

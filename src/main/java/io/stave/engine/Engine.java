@@ -68,7 +68,7 @@ public final class Engine extends AbstractStoreReader implements Stave, Selectiv
         super(
                 components.reads,
                 components.events,
-                new Timeline(components.snapshots::published, components.clock::now, false),
+                new Timeline(components.snapshots::published, components.clock::now),
                 new SortedViews(components.reads::segments, components.directory, components.settings));
         this.components = components;
         this.closer = new StoreCloser(components);

@@ -35,7 +35,7 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
         super(
                 store.reads,
                 store.events,
-                new Timeline(store::version, store.clock::now, true),
+                new Timeline(store::published, store.clock::now),
                 new SortedViews(store.reads::segments, directory, settings));
         this.store = store;
         this.path = directory.path();

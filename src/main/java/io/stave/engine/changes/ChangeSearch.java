@@ -124,7 +124,7 @@ final class ChangeSearch {
         begin(moment, after);
         while (!queue.isEmpty() && queue.peek().lowest <= Math.min(bound, moment.version())) {
             Zone zone = queue.remove();
-            if (segments.containsKey(zone.segment.segment().handle())) {
+            if (isCurrent(zone.segment.segment())) {
                 scanned.add(zone);
                 if (zone.unsplit) {
                     split(zone, after);
@@ -160,6 +160,13 @@ final class ChangeSearch {
         return zone != null && location.offset < zone.segment.part().end();
     }
 
+    /** After a rollback, a read-only store may have another segment with the same handle. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
+    private boolean isCurrent(Segment segment) {
+        Zone zone = segments.get(segment.handle());
+        return zone != null && zone.segment.segment() == segment;
+    }
+
     private static long pack(int handle, int offset) {
         return (long) handle << Integer.SIZE | offset;
     }
@@ -171,11 +178,12 @@ final class ChangeSearch {
         locations = null;
         bound = NONE;
         batchEnd = 0;
+        durable = Math.min(durable, moment.version()); // lower after a rollback
         scanned.stream().filter(zone -> zone.lowest != NONE).forEach(queue::add);
         scanned.clear();
         Map<Integer, Zone> present = new HashMap<>();
         for (Part part : moment.parts()) {
-            Zone zone = segments.get(part.segment().handle());
+            Zone zone = isCurrent(part.segment()) ? segments.get(part.segment().handle()) : null;
             if (zone == null) {
                 zone = new Zone(new SegmentChanges(reads, prefix, part));
                 zone.unsplit = part.sealed();

@@ -9,6 +9,7 @@ import io.stave.engine.read.Extent;
 import io.stave.engine.read.ObservedVersion;
 import io.stave.engine.read.ReadAhead;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.util.List;
@@ -24,20 +25,30 @@ public final class LiveKeys implements RangeSource {
     private final ReadPath reads;
     private final EventDispatcher events;
     private final Timeline timeline;
-    private final SortedKeys sorted;
+    private final SortedViews views;
+    private volatile Cache cache;
 
-    /** For a read-only store, the first segment at the last scan. A full refresh replaces all segment objects. */
-    private volatile @Nullable Segment firstSegment;
+    /**
+     * What scans have learned about one set of segments. A read-only store replaces the set after a repair or a
+     * rollback, which can bring deleted keys back and reuse file ids and sequences.
+     */
+    private record Cache(LiveSegments segments, SortedKeys sorted) {}
 
     public LiveKeys(ReadPath reads, EventDispatcher events, Timeline timeline, SortedViews views) {
         this.reads = reads;
         this.events = events;
         this.timeline = timeline;
-        this.sorted = new SortedKeys(
+        this.views = views;
+        this.cache = newCache();
+    }
+
+    private Cache newCache() {
+        SortedKeys sorted = new SortedKeys(
                 views,
                 segment -> new SegmentFile(reads, segment, replaced -> {
                     throw new SegmentReplacedException(replaced.name());
                 }));
+        return new Cache(reads.liveSegments(), sorted);
     }
 
     @Override
@@ -48,10 +59,8 @@ public final class LiveKeys implements RangeSource {
     @Override
     public MergedKeys open(Bounds bounds, Set<String> damaged) throws IOException {
         try {
-            if (timeline.readOnly()) {
-                forgetIfReloaded();
-            }
-            return sorted.merge(this::view, bounds, damaged);
+            Cache current = currentCache();
+            return current.sorted.merge(() -> view(current.segments), bounds, damaged);
         } catch (CorruptionException e) {
             throw events.corruption(e);
         }
@@ -59,25 +68,24 @@ public final class LiveKeys implements RangeSource {
 
     /** The sorted runs, which snapshots share. */
     public SortedKeys sorted() {
-        return sorted;
+        return cache.sorted;
     }
 
-    /** The other process may have repaired or restored the store, which can bring deleted keys back. */
-    @SuppressWarnings("ReferenceEquality")
-    private void forgetIfReloaded() {
-        List<Segment> segments = reads.segments();
-        Segment first = segments.isEmpty() ? null : segments.get(0);
-        if (first != firstSegment) {
-            sorted.forgetDeadRanges();
-            firstSegment = first;
+    @SuppressWarnings("ReferenceEquality") // identity is meant
+    private Cache currentCache() {
+        Cache current = cache;
+        if (current.segments != reads.liveSegments()) {
+            current = newCache();
+            cache = current; // a race only costs another cache
         }
+        return current;
     }
 
     /** Lists the segments last, so that they contain everything published up to then. */
-    private ScanView view() {
+    private ScanView view(LiveSegments segments) {
         long published = timeline.published().getAsLong();
         long now = timeline.now().getAsLong();
-        return new LiveView(published, now, reads.segments());
+        return new LiveView(published, now, segments.list());
     }
 
     private record LiveView(long published, long time, List<Segment> segments) implements ScanView {
@@ -121,6 +129,6 @@ public final class LiveKeys implements RangeSource {
 
     /** Frees the sorted keys. Called when the store is closed. */
     public void end() {
-        sorted.clear();
+        cache.sorted.clear();
     }
 }

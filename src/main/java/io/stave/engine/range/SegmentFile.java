@@ -46,7 +46,7 @@ public final class SegmentFile implements ReadableFile {
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
         if (fallback == null) {
-            int read = reads.copy(segment.handle(), target, position);
+            int read = reads.copy(segment, target, position);
             if (read >= 0) {
                 return read;
             }

@@ -26,7 +26,7 @@ final class SegmentKeys {
     /** Each run is at least this many times as long as the next. More means fewer seeks, but more merging. */
     private static final int RUN_RATIO = 4;
 
-    private volatile Segment segment;
+    private final Segment segment;
     private final ReadableFile file;
     private final ReentrantLock lock = new ReentrantLock();
 
@@ -42,11 +42,6 @@ final class SegmentKeys {
 
     Segment segment() {
         return segment;
-    }
-
-    /** Keeps the runs when a read-only store replaces its segment objects. */
-    void reloaded(Segment successor) {
-        segment = successor;
     }
 
     /**

@@ -147,20 +147,11 @@ public final class SortedKeys {
         }
     }
 
-    void forgetDeadRanges() {
-        dead.set(DeadRanges.NONE);
-    }
-
-    @SuppressWarnings("ReferenceEquality")
     private SegmentKeys keysOf(Segment segment) {
         SegmentKeys keys = bySegment.get(segment.id());
-        if (keys == null) {
-            keys = bySegment.computeIfAbsent(segment.id(), id -> new SegmentKeys(segment, files.apply(segment)));
-        }
-        if (keys.segment() != segment) {
-            keys.reloaded(segment);
-        }
-        return keys;
+        return keys != null
+                ? keys
+                : bySegment.computeIfAbsent(segment.id(), id -> new SegmentKeys(segment, files.apply(segment)));
     }
 
     /** Drops the in-memory runs of segments that have been given a hint or replaced. */

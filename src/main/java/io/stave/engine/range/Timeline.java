@@ -8,6 +8,5 @@ import java.util.function.LongSupplier;
  *
  * @param published returns a sequence up to which all records are visible to reads
  * @param now returns the time that determines expiry, in epoch milliseconds
- * @param readOnly whether another process writes the store
  */
-public record Timeline(LongSupplier published, LongSupplier now, boolean readOnly) {}
+public record Timeline(LongSupplier published, LongSupplier now) {}

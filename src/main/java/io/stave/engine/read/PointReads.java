@@ -342,12 +342,11 @@ public final class PointReads {
         Scratch scratch = SCRATCH.get();
         int slot = epoch.enter();
         try {
-            Segment found = path.view().segments().unreplaced(segment.handle());
-            if (found == null) {
+            if (!path.view().segments().isUnreplaced(segment)) {
                 return null;
             }
-            byte[] fetched = fetch(found, offset, length);
-            return scratch.reader.copy(found, offset, length, fetched);
+            byte[] fetched = fetch(segment, offset, length);
+            return scratch.reader.copy(segment, offset, length, fetched);
         } finally {
             epoch.exit(slot);
         }

@@ -146,23 +146,26 @@ public final class ReadPath {
         return view().segments.list();
     }
 
+    /** The set behind {@link #segments}. A full refresh of a read-only store replaces it. */
+    public LiveSegments liveSegments() {
+        return view().segments;
+    }
+
     /**
      * Copies bytes from a segment until {@code target} is full or the segment ends.
      *
-     * @param segment the segment's handle
-     * @return the number of bytes copied, or -1 if a merge has replaced the segment
+     * @return the number of bytes copied, or -1 if a merge or a full refresh has replaced the segment
      * @throws IOException if the file cannot be read
      */
-    public int copy(int segment, ByteBuffer target, long position) throws IOException {
+    public int copy(Segment segment, ByteBuffer target, long position) throws IOException {
         int slot = epoch.enter();
         try {
-            Segment found = view().segments.unreplaced(segment);
-            if (found == null) {
+            if (!view().segments.isUnreplaced(segment)) {
                 return -1;
             }
             // The unwritten rest of an active segment is never cached, and must not count as cold.
-            long written = Math.min(target.remaining(), found.length() - position);
-            Mapping mapping = found.mapping();
+            long written = Math.min(target.remaining(), segment.length() - position);
+            Mapping mapping = segment.mapping();
             if (written > 0 && cold.isCold(mapping, (int) position, (int) written)) {
                 int length = (int) Math.min(target.remaining(), mapping.length() - position);
                 if (cold.read(mapping, target.slice(target.position(), length), (int) position)) {
@@ -170,7 +173,7 @@ public final class ReadPath {
                     return length;
                 }
             }
-            return new MappedFile(found.name(), mapping).read(target, position);
+            return new MappedFile(segment.name(), mapping).read(target, position);
         } finally {
             epoch.exit(slot);
         }

@@ -47,6 +47,11 @@ final class AbandonedLog {
         return manifest == inspected;
     }
 
+    /** Drops the cached result, because the files may have been replaced. */
+    void forget() {
+        inspected = null;
+    }
+
     /**
      * Returns the end offsets of the non-empty unsealed segments by id, or null if a writer may still be appending or
      * they cannot be synced.

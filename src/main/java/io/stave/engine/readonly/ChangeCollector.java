@@ -59,7 +59,6 @@ final class ChangeCollector {
         this.reads = reads;
         this.overlay = overlay;
         this.gone = gone;
-        // Not the view's version, which stays above the store's sequences after a rollback.
         this.watermark =
                 view.listed().stream().mapToLong(Segment::maxSequence).max().orElse(0);
         long keys = view.keydir().count();

@@ -25,7 +25,7 @@ import java.util.function.Consumer;
 
 /**
  * Advances a {@link SecondaryView} by reading only what is new: the rest of the log, and the outputs of merges. This
- * applies if the store descends from the state that the view shows.
+ * requires that the store {@linkplain Lineage descends} from the view.
  *
  * <p>{@link #plan} only reads. {@link #apply} then publishes all changes atomically.
  */
@@ -94,7 +94,7 @@ final class IncrementalRefresh {
      * @throws io.stave.CorruptionException if synced data is corrupt
      */
     boolean plan(MappedSegments mappedSegments) throws IOException {
-        if (manifestChanged() && !descendsFromView()) {
+        if (manifestChanged() && mayHaveBeenRepaired()) {
             return false;
         }
         List<Tail> tails = pin(mappedSegments);
@@ -152,34 +152,21 @@ final class IncrementalRefresh {
         return Objects.requireNonNull(listed.get(unsealedSegment.id()));
     }
 
-    /** Whether only writes, merges and restarts lead from the view to the new MANIFEST, and no repair or rollback. */
-    private boolean descendsFromView() throws IOException {
-        Manifest before = view.manifest();
-        if (manifest.generation() < before.generation()
-                || !manifest.secret().equals(before.secret())
-                || manifest.history().idAt(view.version()) != before.history().idAt(view.version())
-                || !view.listed().stream().allMatch(this::isKeptOrMerged)) {
-            return false;
+    /** A repair may expose older values, which the new records do not show. */
+    private boolean mayHaveBeenRepaired() throws IOException {
+        if (gone.stream()
+                .anyMatch(segment -> segment.maxSequence() > manifest.history().last())) {
+            return true;
         }
         RetentionState retention = manifest.retention();
         if (retention == null) {
             // Written by a repair, or by a release that does not record what its merges drop.
-            return gone.isEmpty() && manifest.segments().stream().noneMatch(this::isNewAndSealed);
+            return !gone.isEmpty() || manifest.segments().stream().anyMatch(this::isNewAndSealed);
         }
         // The first open after a repair restarts retention at the current sequence.
-        boolean restarted =
-                manifest.history().idAt(Long.MAX_VALUE) != before.history().idAt(Long.MAX_VALUE);
-        return !(restarted && retention.from() >= view.version() && directory.exists(StoreFiles.QUARANTINE));
-    }
-
-    private boolean isKeptOrMerged(Segment segment) {
-        ListedSegment now = listed.get(segment.id());
-        if (now == null) {
-            return segment.maxSequence() <= manifest.history().last();
-        }
-        return segment.state() == Segment.State.SEALED
-                ? now.isSealed() && now.digest() == segment.digest()
-                : !now.isSealed() || now.length() >= segment.length();
+        boolean restarted = manifest.history().idAt(Long.MAX_VALUE)
+                != view.manifest().history().idAt(Long.MAX_VALUE);
+        return restarted && retention.from() >= view.version() && directory.exists(StoreFiles.QUARANTINE);
     }
 
     private boolean isNewAndSealed(ListedSegment entry) {

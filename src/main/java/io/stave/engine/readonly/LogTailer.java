@@ -65,6 +65,9 @@ public final class LogTailer {
         if (unsealedSegments.isEmpty()) {
             return new long[0];
         }
+        if (thorough || (abandoned.isCached(manifest) && hasGrown(unsealedSegments))) {
+            abandoned.forget();
+        }
         if (thorough || abandoned.isCached(manifest)) {
             Map<Long, Long> ends = abandoned.ends(manifest, true);
             return ends == null
@@ -77,6 +80,22 @@ public final class LogTailer {
         }
         Map<Long, Long> ends = abandoned.ends(manifest, false);
         return ends == null ? synced : visibleEnds(unsealedSegments, ends);
+    }
+
+    /** An abandoned log grows only if the directory is replaced by a later copy with the same MANIFEST. */
+    private boolean hasGrown(List<UnsealedSegment> unsealedSegments) throws IOException {
+        for (UnsealedSegment unsealed : unsealedSegments) {
+            try (ReadableFile file = directory.open(SegmentNames.segment(unsealed.id()))) {
+                if (!zerosFollow(file, unsealed.shown())) {
+                    ScanResult rest =
+                            scanner.follow(file, unsealed.header(), unsealed.shown(), unsealed.lastPublished());
+                    if (rest.records() > 0 || !rest.clean()) {
+                        return rest.records() > 0; // the log ends at a torn write
+                    }
+                }
+            }
+        }
+        return false;
     }
 
     private static long[] visibleEnds(List<UnsealedSegment> unsealedSegments, Map<Long, Long> ends) {
@@ -209,7 +228,10 @@ public final class LogTailer {
                 unsealed.shown(),
                 unsealed.lastPublished(),
                 end,
-                visitor);
+                record -> {
+                    unsealed.replayed(record);
+                    visitor.record(record);
+                });
         if (result.end() != end) {
             throw new CorruptionException(
                     name, result.stoppedAt(), result.expected(), result.actual(), UnsealedLog.ADVICE);

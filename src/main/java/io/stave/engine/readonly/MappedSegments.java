@@ -2,7 +2,6 @@ package io.stave.engine.readonly;
 
 import io.stave.CorruptionException;
 import io.stave.engine.format.manifest.ListedSegment;
-import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.MappedFile;
@@ -34,15 +33,9 @@ final class MappedSegments implements AutoCloseable {
         this.directory = directory;
     }
 
-    /**
-     * Reuses a sealed segment's mapping, unless a rollback has given its id to another file. Ownership is not
-     * transferred.
-     */
-    void reuse(Segment segment, Manifest manifest) {
-        if (segment.state() == Segment.State.SEALED
-                && manifest.segment(segment.id())
-                        .filter(listed -> listed.digest() == segment.digest())
-                        .isPresent()) {
+    /** Reuses a sealed segment's mapping, without taking ownership. The store must descend from the segment's view. */
+    void reuse(Segment segment) {
+        if (segment.state() == Segment.State.SEALED) {
             sealed.put(segment.id(), segment.mapping());
         }
     }

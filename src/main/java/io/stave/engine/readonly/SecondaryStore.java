@@ -19,6 +19,7 @@ import io.stave.engine.common.ReadLatency;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.manifest.ManifestPoller;
 import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.StoreDirectory;
@@ -73,6 +74,7 @@ public final class SecondaryStore {
     private final StoreDirectory directory;
     private final KeyHash hash;
     private final Reclaimer reclaimer;
+    private final ManifestPoller manifests;
     private final LogTailer log;
     private final StatsReport stats;
     public final ExpiryClock clock;
@@ -108,6 +110,7 @@ public final class SecondaryStore {
             KeyHash hash,
             Reclaimer reclaimer,
             ReaderEpoch epoch,
+            ManifestPoller manifests,
             LogTailer log,
             SecondaryView view,
             ExpiryClock clock,
@@ -116,6 +119,7 @@ public final class SecondaryStore {
         this.events = events;
         this.hash = hash;
         this.reclaimer = reclaimer;
+        this.manifests = manifests;
         this.log = log;
         this.view = view;
 
@@ -172,13 +176,15 @@ public final class SecondaryStore {
         Reclaimer reclaimer =
                 new Reclaimer(epoch, new BackgroundErrorHandler(failure -> notFreed(directory, failure)), settings);
         try {
-            Manifest manifest = find(directory);
+            ManifestPoller manifests = new ManifestPoller(directory);
+            checkIsStore(directory);
+            Manifest manifest = manifests.read();
             KeyHash hash = manifest.secret().hash();
             LogTailer log = new LogTailer(directory);
             ProgressMeter progress = new ProgressMeter(options.recoveryProgress());
             progress.begin(Phase.INSPECT, 0);
             try (MappedSegments mappedSegments = new MappedSegments(directory)) {
-                FullRefresh load = attempt(directory, manifest, listed -> {
+                FullRefresh load = attempt(manifests, manifest, listed -> {
                     FullRefresh pinned =
                             new FullRefresh(directory, hash, log, reclaimer::retire, listed, mappedSegments, settings);
                     checkOrphans(directory, listed);
@@ -195,6 +201,7 @@ public final class SecondaryStore {
                         hash,
                         reclaimer,
                         epoch,
+                        manifests,
                         log,
                         view,
                         ExpiryClock.of(options.clock()),
@@ -216,12 +223,11 @@ public final class SecondaryStore {
                         failure);
     }
 
-    private static Manifest find(StoreDirectory directory) throws IOException {
+    private static void checkIsStore(StoreDirectory directory) throws IOException {
         if (!directory.exists(ManifestFile.NAME)) {
             StoreFiles.checkNoDataFiles(directory);
             throw new NoSuchFileException(ManifestFile.NAME, null, "there is no store");
         }
-        return ManifestFile.read(directory);
     }
 
     /** Rejects the same files as recovery. A checkpoint is complete as it is, whatever else its directory holds. */
@@ -244,13 +250,15 @@ public final class SecondaryStore {
      * Runs {@code attempt} with {@code first}, retrying with the latest MANIFEST whenever a merge has deleted a listed
      * file.
      */
-    private static <T> T attempt(StoreDirectory directory, Manifest first, Attempt<T> attempt) throws IOException {
+    @SuppressWarnings("ReferenceEquality") // identity is meant
+    private static <T> T attempt(ManifestPoller manifests, Manifest first, Attempt<T> attempt) throws IOException {
         Manifest manifest = first;
         for (int i = 1; ; i++) {
             try {
                 return attempt.with(manifest);
             } catch (NoSuchFileException gone) {
-                if (ManifestFile.isCurrent(directory, manifest)) {
+                Manifest latest = manifests.read();
+                if (latest == manifest) {
                     throw new CorruptionException(
                             nameOf(gone), 0, "a segment that the MANIFEST lists", "no file", UnsealedLog.ADVICE, gone);
                 }
@@ -258,7 +266,7 @@ public final class SecondaryStore {
                     throw new IOException(
                             "merges replaced segments " + i + " times in a row while they were being opened", gone);
                 }
-                manifest = ManifestFile.read(directory);
+                manifest = latest;
             }
         }
     }
@@ -286,10 +294,8 @@ public final class SecondaryStore {
     }
 
     private boolean refresh(SecondaryView shown, MappedSegments mappedSegments) throws IOException {
-        Manifest latest =
-                ManifestFile.isCurrent(directory, shown.manifest()) ? shown.manifest() : ManifestFile.read(directory);
         try {
-            return attempt(directory, latest, listed -> plan(shown, listed, mappedSegments))
+            return attempt(manifests, manifests.read(), listed -> plan(shown, listed, mappedSegments))
                     .apply();
         } finally {
             // Also on failure, because some mappings may already be in use.
@@ -299,17 +305,20 @@ public final class SecondaryStore {
 
     private PreparedRefresh plan(SecondaryView shown, Manifest manifest, MappedSegments mappedSegments)
             throws IOException {
-        if (!halfRefreshed) {
+        boolean descends = Lineage.descends(directory, manifest, shown);
+        if (descends && !halfRefreshed) {
             IncrementalRefresh refresh = new IncrementalRefresh(directory, hash, log, reads, shown, manifest);
             if (refresh.plan(mappedSegments)) {
                 return () -> apply(refresh, manifest);
             }
         }
         firstLoad.await(); // the load reads mappings that this refresh will release
-        shown.listed().forEach(segment -> mappedSegments.reuse(segment, manifest));
+        if (descends) {
+            shown.listed().forEach(mappedSegments::reuse);
+        }
         FullRefresh load = new FullRefresh(directory, hash, log, reclaimer::retire, manifest, mappedSegments, settings);
-        load.pin(false);
-        return () -> replace(shown, load.loadFully());
+        load.pin(!descends);
+        return () -> replace(shown, load.loadFully().withMinVersion(descends ? shown.version() : 0));
     }
 
     private void loadFailed(Throwable failure) {
@@ -339,7 +348,7 @@ public final class SecondaryStore {
     }
 
     private boolean replace(SecondaryView shown, SecondaryView loaded) {
-        SecondaryView next = includeDroppedDeletes(loaded).withMinVersion(shown.version());
+        SecondaryView next = includeDroppedDeletes(loaded);
         completeFrom = completeFrom(next);
         reads.publish(new ReadPath.View(null, next.keydir(), next.segments()));
         view = next;
@@ -419,6 +428,13 @@ public final class SecondaryStore {
     public long version() {
         ensureOpen();
         return view.version();
+    }
+
+    /** Like {@link #version}, but 0 while reads have already switched to a keydir that the version may not describe. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
+    public long published() {
+        SecondaryView shown = view();
+        return shown.segments() == reads.liveSegments() ? shown.version() : 0;
     }
 
     public Stats stats() {

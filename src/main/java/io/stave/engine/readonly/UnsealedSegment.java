@@ -1,7 +1,13 @@
 package io.stave.engine.readonly;
 
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.io.ReadableFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 
 /**
  * A reader's progress through a segment that another process is appending to. Confined to the refreshing thread.
@@ -18,6 +24,12 @@ public final class UnsealedSegment {
     private long synced;
     private long walked;
     private long lastWalked;
+
+    // The last record that was replayed, and the last visible one.
+    private long replayedOffset;
+    private int replayedChecksum;
+    private long shownOffset;
+    private int shownChecksum;
 
     /** Starts with no records visible. */
     public UnsealedSegment(SegmentHeader header) {
@@ -48,9 +60,28 @@ public final class UnsealedSegment {
     public void publish(long end, long lastSequence) {
         shown = end;
         lastPublished = lastSequence;
+        shownOffset = replayedOffset;
+        shownChecksum = replayedChecksum;
         if (walked < end) {
             walkAgain();
         }
+    }
+
+    /** Notes a record that the next {@link #publish} makes visible. */
+    void replayed(RecordCursor record) {
+        replayedOffset = record.offset();
+        replayedChecksum = RecordFormat.storedChecksum(record.buffer(), record.position());
+    }
+
+    boolean showsRecords() {
+        return shownOffset > 0;
+    }
+
+    /** Whether the file still has the last visible record, which an older copy of it lacks. */
+    boolean isShownPartOf(ReadableFile file) throws IOException {
+        ByteBuffer record = ByteBuffer.allocate(RecordFormat.HEADER_LENGTH).order(ByteOrder.LITTLE_ENDIAN);
+        return file.read(record, shownOffset) == RecordFormat.HEADER_LENGTH
+                && RecordFormat.storedChecksum(record, 0) == shownChecksum;
     }
 
     /** The highest offset certified by a sync marker in this segment, or 0. Never decreases. */

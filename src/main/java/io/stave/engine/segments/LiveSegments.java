@@ -64,6 +64,12 @@ public final class LiveSegments {
         return found == null || now.replaced.contains(found) ? null : found;
     }
 
+    /** Like {@link #unreplaced}, but not fooled by a segment that got the same handle after a rollback. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
+    public boolean isUnreplaced(Segment segment) {
+        return unreplaced(segment.handle()) == segment;
+    }
+
     /** Adds a segment before the first location in it is published. */
     public synchronized void add(Segment segment) {
         state = State.of(with(state.all, segment), with(state.listed, segment), state.replaced);

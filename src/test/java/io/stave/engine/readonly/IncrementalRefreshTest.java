@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Batch;
 import io.stave.Change;
 import io.stave.Changes;
+import io.stave.ChangesLostException;
 import io.stave.Durability;
 import io.stave.Entry;
 import io.stave.MergePolicy;
@@ -26,6 +27,7 @@ import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.common.EngineSettings;
+import io.stave.engine.io.CrashState;
 import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.keydir.KeyDirectory;
@@ -46,6 +48,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -129,6 +132,148 @@ class IncrementalRefreshTest {
             writer.close();
         }
         assertEquals(0, files.mappings());
+    }
+
+    static LongStream rollbackSeeds() {
+        return LongStream.range(0, TestDepth.of(6, 60, 3000));
+    }
+
+    /** The directory switches among copies of itself, of a closed or a running store, which then diverge. */
+    @Tag("proof")
+    @ParameterizedTest
+    @MethodSource("rollbackSeeds")
+    void refreshedReaderMatchesANewOneAfterRollbacks(long seed) throws IOException {
+        Random random = new Random(seed * 0x9E37_79B9L);
+        SimulatedDirectory disk = new SimulatedDirectory();
+        List<SimulatedDirectory> copies = new ArrayList<>();
+        Engine.open(new SimulatedProcess(disk), options, true).close();
+        GateDirectory files = new GateDirectory(new SimulatedProcess(disk));
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(files, options, true)) {
+            Follower follower = new Follower(reader);
+            for (int open = 0; open < 8; open++) {
+                millis.incrementAndGet(); // an inline store derives its epoch from the time
+                SimulatedProcess process = new SimulatedProcess(disk);
+                Stave writer = Engine.open(process, options, true);
+                for (int step = random.nextInt(5); step > 0; step--) {
+                    change(writer, random);
+                    if (random.nextBoolean()) {
+                        copies.add(disk.afterCrash(CrashState.everything()));
+                    }
+                    if (random.nextBoolean()) {
+                        assertRefreshes(reader, disk);
+                        follower.assertCatchesUp();
+                    }
+                }
+                if (random.nextBoolean()) {
+                    writer.close();
+                }
+                process.kill();
+                copies.add(disk.afterCrash(CrashState.everything()));
+                do {
+                    if (random.nextBoolean()) {
+                        assertRefreshes(reader, disk);
+                    }
+                    replace(disk, copies.get(copies.size() - 1 - random.nextInt(Math.min(copies.size(), 5))));
+                } while (random.nextBoolean());
+            }
+            assertRefreshes(reader, disk);
+        }
+        assertEquals(0, files.mappings());
+    }
+
+    private void change(Stave writer, Random random) {
+        writer.put(key(random.nextInt(KEYS)), new byte[1]);
+        switch (random.nextInt(6)) {
+            case 0 -> writer.merge();
+            case 1 -> writer.deleteRange(key(1), key(2 + random.nextInt(8)));
+            case 2 -> writer.sync();
+            default -> write(writer, random);
+        }
+    }
+
+    private static void replace(SimulatedDirectory disk, SimulatedDirectory copy) throws IOException {
+        for (String name : disk.list()) {
+            disk.delete(name);
+        }
+        disk.forceNames();
+        for (String name : copy.list()) {
+            if (!name.equals("RESERVE")) {
+                disk.damage(name, copy.content(name));
+            }
+        }
+    }
+
+    private void assertRefreshes(ReadOnlyStave reader, SimulatedDirectory disk) {
+        reader.refresh();
+        try (ReadOnlyStave fresh = ReadOnlyEngine.open(new SimulatedProcess(disk), options, true)) {
+            assertIterableEquals(state(fresh), state(reader));
+            assertEquals(fresh.version(), reader.version());
+            assertIterableEquals(feed(fresh), feed(reader));
+        }
+    }
+
+    /** Keeps a cursor open across refreshes, and starts over when it reports lost changes. */
+    private static final class Follower {
+        private final ReadOnlyStave reader;
+        private final Map<String, Change> newest = new TreeMap<>();
+        private Changes.Cursor cursor;
+
+        Follower(ReadOnlyStave reader) {
+            this.reader = reader;
+            this.cursor = reader.changes(new byte[0]).after(0);
+        }
+
+        void assertCatchesUp() {
+            try {
+                drain();
+            } catch (ChangesLostException e) {
+                newest.clear();
+                cursor = reader.changes(new byte[0]).after(0);
+                drain();
+            }
+            for (int i = 0; i < KEYS; i++) {
+                Entry entry = reader.getEntry(key(i));
+                Change change = newest.get(new String(key(i)));
+                if (entry == null) {
+                    assertTrue(change == null || change.deleted() || change.expiry() != null, "key " + i);
+                } else {
+                    assertEquals(entry.version(), change.version());
+                    assertArrayEquals(entry.value(), change.value());
+                }
+            }
+        }
+
+        private void drain() {
+            for (Change change = cursor.next(Duration.ZERO); change != null; change = cursor.next(Duration.ZERO)) {
+                newest.put(new String(change.key()), change);
+            }
+        }
+    }
+
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "symbolic links need a privilege")
+    void refreshFollowsALinkToASiblingOfTheSameGeneration() throws IOException {
+        Path first = path.resolve("first");
+        Path second = Files.createDirectory(path.resolve("second"));
+        Stave.open(first, options).close();
+        try (Stream<Path> files = Files.list(first)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, second.resolve(file.getFileName()));
+            }
+        }
+        for (Path sibling : List.of(first, second)) {
+            try (Stave writer = Stave.open(sibling, options)) {
+                writer.put(key(0), sibling.toString().getBytes());
+            }
+        }
+        Path link = Files.createSymbolicLink(path.resolve("current"), first);
+        try (ReadOnlyStave reader = Stave.openReadOnly(link, options)) {
+            Files.delete(link);
+            Files.createSymbolicLink(link, second);
+            assertTrue(reader.refresh());
+            assertArrayEquals(second.toString().getBytes(), reader.get(key(0)));
+            assertFalse(reader.refresh());
+        }
     }
 
     private void write(Stave writer, Random random) {

@@ -38,37 +38,45 @@ public final class ManifestFile {
         try {
             return read(directory, NAME);
         } catch (CorruptionException e) {
-            throw new CorruptionException(NAME, e.offset(), e.expected(), e.actual(), ADVICE);
+            throw withAdvice(e);
         }
+    }
+
+    static CorruptionException withAdvice(CorruptionException e) {
+        return new CorruptionException(NAME, e.offset(), e.expected(), e.actual(), ADVICE);
     }
 
     /** Reads a manifest that is stored under any name. */
     public static Manifest read(StoreDirectory directory, String name) throws IOException {
         try (ReadableFile file = directory.open(name)) {
-            // Verify the header and the file length before allocating a buffer.
-            ByteBuffer header = FileHeader.read(file, ManifestFormat.MAGIC, ManifestFormat.VERSION);
-            int count = ManifestFormat.count(header);
-            int origins = ManifestFormat.origins(header);
-            long announced = ManifestFormat.length(FileHeader.version(header), count, origins);
-            long length = file.length();
-            if (length != announced || !ManifestFormat.withinLimits(count, origins)) {
-                throw new CorruptionException(
-                        name,
-                        Math.min(length, announced),
-                        announced + " bytes for " + Integer.toUnsignedString(count) + " segments",
-                        length + " bytes");
-            }
-            ByteBuffer bytes = ByteBuffer.allocate((int) length).order(ByteOrder.LITTLE_ENDIAN);
-            file.read(bytes, 0);
-            return ManifestFormat.decode(bytes.flip(), name);
+            return ManifestFormat.decode(readBytes(file, name), name);
         }
     }
 
+    static ByteBuffer readBytes(ReadableFile file, String name) throws IOException {
+        // Verify the header and the file length before allocating a buffer.
+        ByteBuffer header = FileHeader.read(file, ManifestFormat.MAGIC, ManifestFormat.VERSION);
+        int count = ManifestFormat.count(header);
+        int origins = ManifestFormat.origins(header);
+        long announced = ManifestFormat.length(FileHeader.version(header), count, origins);
+        long length = file.length();
+        if (length != announced || !ManifestFormat.withinLimits(count, origins)) {
+            throw new CorruptionException(
+                    name,
+                    Math.min(length, announced),
+                    announced + " bytes for " + Integer.toUnsignedString(count) + " segments",
+                    length + " bytes");
+        }
+        ByteBuffer bytes = ByteBuffer.allocate((int) length).order(ByteOrder.LITTLE_ENDIAN);
+        file.read(bytes, 0);
+        return bytes.flip();
+    }
+
     /**
-     * Whether {@code manifest} is the one on disk. Reads only the header.
+     * Whether {@code manifest} is the one on disk. Copies of a store reach the same generations with other contents.
      *
      * @throws java.nio.file.NoSuchFileException if the file is missing
-     * @throws CorruptionException if the header is corrupt or belongs to another store
+     * @throws CorruptionException if it is corrupt or belongs to another store
      * @throws FormatVersionException if a newer release wrote it
      */
     public static boolean isCurrent(StoreDirectory directory, Manifest manifest) throws IOException {
@@ -76,7 +84,8 @@ public final class ManifestFile {
             ByteBuffer header = FileHeader.read(file, ManifestFormat.MAGIC, ManifestFormat.VERSION);
             long generation = FileHeader.id(header);
             FileHeader.verifyIdentity(header, NAME, manifest.storeId(), generation);
-            return generation == manifest.generation();
+            return generation == manifest.generation()
+                    && ManifestFormat.decode(readBytes(file, NAME), NAME).equals(manifest);
         }
     }
 
