@@ -153,7 +153,7 @@ class ColdStoreTest {
             file.writeLong(0);
         }
         assertThrows(CorruptionException.class, () -> store.get(KEY));
-        assertThrows(CorruptionException.class, () -> store.contains(KEY));
+        assertThrows(CorruptionException.class, () -> store.putIfAbsent(KEY, value));
         assertThrows(CorruptionException.class, () -> store.read(KEY, (view, unused) -> view));
     }
 
