@@ -231,7 +231,7 @@ public final class Follower {
         return present + " keys, " + Long.toHexString(hash);
     }
 
-    /** Checks that files deleted by merges are unmapped, which may take a garbage collection for lent values. */
+    /** Checks that files deleted by merges are unmapped. */
     private static void unmapped() throws Exception {
         Path maps = Path.of("/proc/self/maps");
         for (int i = 0; Files.exists(maps) && i < 6_000; i++) {
@@ -240,7 +240,6 @@ public final class Follower {
                     return;
                 }
             }
-            System.gc();
             Thread.sleep(100);
         }
         check(!Files.exists(maps), "unlinked segments are still mapped");

@@ -139,7 +139,7 @@ public final class Volume implements Closeable {
                 if (tries == UNMOUNT_TRIES) {
                     throw e;
                 }
-                System.gc(); // on Java 17, only the garbage collector frees a lent mapping
+                System.gc(); // on Java 17, this unmaps the files of a store that was not closed
                 TimeUnit.MILLISECONDS.sleep(50);
             }
         }
