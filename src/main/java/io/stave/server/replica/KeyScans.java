@@ -9,7 +9,9 @@ import io.stave.server.service.KeyValueService.Item;
 import io.stave.server.service.KeyValueService.Page;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.PartialWrites;
 import io.stave.server.service.Result;
+import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
@@ -116,17 +118,22 @@ final class KeyScans {
     static long clear(Stave store, Slots slots, Namespace namespace, TransactionLog log) {
         long cleared = 0;
         byte[] after = null;
-        do {
-            Page page = page(store, slots, namespace, new byte[0], after, DELETE_BATCH_KEYS, false);
-            List<Command> deletes = new ArrayList<>();
-            page.items().forEach(item -> deletes.add(new Command.Delete(NamespacedKey.of(namespace, item.key()))));
-            if (!deletes.isEmpty()) {
-                Outcome outcome =
-                        log.append(ServiceTransaction.clearing(deletes)).join();
-                cleared += outcome.results().stream().filter(Result::done).count();
-            }
-            after = page.next();
-        } while (after != null);
+        try {
+            do {
+                Page page = page(store, slots, namespace, new byte[0], after, DELETE_BATCH_KEYS, false);
+                List<Command> deletes = new ArrayList<>();
+                page.items().forEach(item -> deletes.add(new Command.Delete(NamespacedKey.of(namespace, item.key()))));
+                if (!deletes.isEmpty()) {
+                    Outcome outcome =
+                            log.append(ServiceTransaction.clearing(deletes)).join();
+                    cleared += outcome.results().stream().filter(Result::done).count();
+                }
+                after = page.next();
+            } while (after != null);
+        } catch (RuntimeException | OutOfMemoryError e) {
+            ServiceException failure = ServiceException.refusal(ServiceException.cause(e));
+            throw cleared > 0 && failure.invitesRetry() ? PartialWrites.unknown(failure) : failure;
+        }
         return cleared;
     }
 

@@ -7,6 +7,7 @@ import io.stave.server.service.ServiceException.Reason;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +40,11 @@ public sealed interface HashCommand extends Command {
         return new ServiceException(
                 Reason.UNAVAILABLE,
                 "hashes require every node of the cluster to run a release that supports them; nothing was done");
+    }
+
+    /** {@return whether an error is {@link #unsupported}} */
+    static boolean isUnsupported(ServiceException error) {
+        return Objects.equals(error.getMessage(), unsupported().getMessage());
     }
 
     private static Write put(NamespacedKey key, @Nullable Value found, Revision<HashEditor> next, KeyState state) {

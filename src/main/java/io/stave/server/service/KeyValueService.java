@@ -57,7 +57,7 @@ public interface KeyValueService extends AutoCloseable {
 
     /**
      * Executes independent commands, which may span shards. The outcome has a result for each. If the future fails,
-     * some may have been applied.
+     * some may have been applied, unless the error {@linkplain ServiceException#invitesRetry invites a retry}.
      */
     default CompletableFuture<Outcome> executeEach(List<Command> commands, Consistency consistency) {
         Map<Integer, List<Integer>> places = new LinkedHashMap<>();
@@ -69,18 +69,19 @@ public interface KeyValueService extends AutoCloseable {
             return executeTogether(new ServiceTransaction(commands, List.of(), false, null), consistency);
         }
         Result[] results = new Result[commands.size()];
-        CompletableFuture<?>[] parts = places.values().stream()
+        List<CompletableFuture<Outcome>> parts = places.values().stream()
                 .map(part -> {
                     List<Command> own = part.stream().map(commands::get).toList();
                     return executeTogether(new ServiceTransaction(own, List.of(), false, null), consistency)
-                            .thenAccept(outcome -> {
+                            .thenApply(outcome -> {
                                 for (int i = 0; i < own.size(); i++) {
                                     results[part.get(i)] = outcome.results().get(i);
                                 }
+                                return outcome;
                             });
                 })
-                .toArray(CompletableFuture<?>[]::new);
-        return CompletableFuture.allOf(parts).thenApply(done -> new Outcome(true, -1, List.of(results)));
+                .toList();
+        return PartialWrites.allOf(parts).thenApply(done -> new Outcome(true, -1, List.of(results)));
     }
 
     /** Sets the procedure that {@link #call} runs. It must be the same on all nodes of a cluster. */

@@ -56,6 +56,11 @@ public final class ServiceException extends RuntimeException {
         return reason;
     }
 
+    /** {@return whether clients are told to resend the request, which therefore must have changed nothing} */
+    public boolean invitesRetry() {
+        return reason == Reason.BUSY || reason == Reason.UNAVAILABLE;
+    }
+
     /** {@return the cause of a future's failure, unwrapped from any {@code CompletionException}} */
     public static Throwable cause(Throwable failure) {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;

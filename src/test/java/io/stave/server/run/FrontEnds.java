@@ -1,5 +1,8 @@
 package io.stave.server.run;
 
+import io.stave.server.redis.RedisCommandTable;
+import io.stave.server.redis.channels.PubSubBroker;
+import io.stave.server.redis.scripts.ScriptEngine;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.stave.server.http.HttpFrontEnd;
 import io.stave.server.metrics.RequestMetrics;
@@ -52,11 +55,15 @@ public final class FrontEnds implements AutoCloseable {
                 () -> "",
                 new AtomicBoolean(),
                 List::of);
+        ScriptEngine scripts = new ScriptEngine();
+        RedisCommandTable verbs = RedisCommands.all(shared.requests(), scripts, new PubSubBroker());
+        scripts.begin(shared, verbs);
+        service.serve(scripts);
         join(vertx.deployVerticle(new AbstractVerticle() {
             @Override
             public void start(Promise<Void> started) {
                 HttpFrontEnd http = new HttpFrontEnd(vertx, shared, "127.0.0.1");
-                RedisFrontEnd redis = new RedisFrontEnd(vertx, shared, RedisCommands.all(shared.requests()));
+                RedisFrontEnd redis = new RedisFrontEnd(vertx, shared, verbs);
                 vertx.createHttpServer()
                         .connectionHandler(connection -> {
                             connections.incrementAndGet();

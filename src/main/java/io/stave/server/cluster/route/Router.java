@@ -15,6 +15,7 @@ import io.stave.server.service.KeyValueService.Item;
 import io.stave.server.service.KeyValueService.Page;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.PartialWrites;
 import io.stave.server.service.Procedure.Call;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
@@ -253,7 +254,10 @@ public final class Router {
      */
     public CompletableFuture<Long> clear(Namespace namespace) {
         LongAdder cleared = new LongAdder();
-        return clear(namespace, null, cleared).thenApply(done -> cleared.sum());
+        return clear(namespace, null, cleared)
+                .thenApply(done -> cleared.sum())
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        cleared.sum() > 0 ? PartialWrites.afterWrites(failure) : failure));
     }
 
     private CompletableFuture<@Nullable Void> clear(Namespace namespace, byte @Nullable [] after, LongAdder cleared) {
@@ -269,13 +273,16 @@ public final class Router {
         Map<Integer, List<Command>> byShard = items.stream()
                 .map(item -> NamespacedKey.of(namespace, item.key()))
                 .collect(groupingBy(this::shardNumber, mapping(Command.Delete::new, toList())));
-        CompletableFuture<?>[] deletes = byShard.entrySet().stream()
+        return PartialWrites.allOf(byShard.entrySet().stream()
                 .map(part -> shards.shard(part.getKey())
                         .execute(ServiceTransaction.clearing(part.getValue()), Consistency.QUORUM, deadline)
-                        .thenAccept(outcome -> cleared.add(
-                                outcome.results().stream().filter(Result::done).count())))
-                .toArray(CompletableFuture<?>[]::new);
-        return CompletableFuture.allOf(deletes);
+                        .thenApply(outcome -> {
+                            cleared.add(outcome.results().stream()
+                                    .filter(Result::done)
+                                    .count());
+                            return outcome;
+                        }))
+                .toList());
     }
 
     public Download open(Value value) {

@@ -3,6 +3,7 @@ package io.stave.server.http.exchange;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.DecoderException;
 import io.stave.server.metrics.RequestMetrics;
+import io.stave.server.service.PartialWrites;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.vertx.core.Context;
@@ -21,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** One HTTP request and its response. Confined to the connection's event loop. */
@@ -174,30 +176,41 @@ public final class Exchange {
     }
 
     /**
-     * Calls the service and passes on the result. Retries for a limited time while the service is busy, since the
-     * client could only resend everything. Each attempt rechecks permission, because a body may take hours to arrive.
+     * Submits a write and passes on the result. Retries for a limited time while the service is busy, since the client
+     * could only resend everything. Each attempt rechecks permission, because a body may take hours to arrive.
      */
     public <T> void callWithRetry(Supplier<CompletableFuture<T>> call, Consumer<T> next) {
-        callWithRetry(call, next, System.nanoTime() + WAIT_TIMEOUT_NANOS);
+        callWithRetry(call, UnaryOperator.identity(), next);
     }
 
-    private <T> void callWithRetry(Supplier<CompletableFuture<T>> call, Consumer<T> next, long until) {
+    /** The same, with a function that turns the last attempt's failure into the error to report. */
+    public <T> void callWithRetry(
+            Supplier<CompletableFuture<T>> call, UnaryOperator<Throwable> error, Consumer<T> next) {
+        callWithRetry(call, error, next, System.nanoTime() + WAIT_TIMEOUT_NANOS);
+    }
+
+    private <T> void callWithRetry(
+            Supplier<CompletableFuture<T>> call, UnaryOperator<Throwable> error, Consumer<T> next, long until) {
         requirePermission();
         CompletableFuture<T> result = call.get();
-        then(result.handle((value, failure) -> isBusy(failure)), busy -> {
-            if (busy && !gone && System.nanoTime() - until < 0) {
+        then(result.<@Nullable Throwable>handle((value, failure) -> failure), failure -> {
+            if (failure == null) {
+                try {
+                    next.accept(result.join());
+                } catch (OutOfMemoryError e) {
+                    fail(PartialWrites.unknown(e));
+                }
+            } else if (isBusy(failure) && !gone && System.nanoTime() - until < 0) {
                 long unused = context.owner()
-                        .setTimer(RETRY_DELAY_MILLIS, timer -> attempt(() -> callWithRetry(call, next, until)));
+                        .setTimer(RETRY_DELAY_MILLIS, timer -> attempt(() -> callWithRetry(call, error, next, until)));
             } else {
-                settle(result, next);
+                fail(error.apply(ServiceException.cause(failure)));
             }
         });
     }
 
-    private static boolean isBusy(@Nullable Throwable failure) {
-        return failure != null
-                && ServiceException.cause(failure) instanceof ServiceException refusal
-                && refusal.reason() == Reason.BUSY;
+    private static boolean isBusy(Throwable failure) {
+        return ServiceException.cause(failure) instanceof ServiceException refusal && refusal.reason() == Reason.BUSY;
     }
 
     private <T extends @Nullable Object> void settle(CompletableFuture<T> result, Consumer<T> next) {

@@ -1,5 +1,6 @@
 package io.stave.server.http.grpc;
 
+import io.stave.server.http.routes.NonAtomicBatch;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.stave.server.grpc.v1.AddRequest;
@@ -347,9 +348,7 @@ public final class GrpcStore {
             if (once != null || !operations.requirements().isEmpty()) {
                 throw HttpException.invalid("'separately' cannot be combined with a condition or an idempotency_key");
             }
-            call.exchange()
-                    .callWithRetry(
-                            () -> MultiKeyHandler.executeEach(shared.service(), operations.commands(), consistency),
+            new NonAtomicBatch(shared.service(), operations.commands(), consistency).execute(call.exchange(),
                             results -> sendResponse(call, operations, results, consistency));
             return;
         }

@@ -9,17 +9,13 @@ import io.stave.server.http.exchange.ResponseJson;
 import io.stave.server.http.routes.BatchOperations.Operation;
 import io.stave.server.metrics.HotKeys;
 import io.stave.server.service.ChangedKeys.Query;
-import io.stave.server.service.Command;
-import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.KeyValueService.Item;
 import io.stave.server.service.KeyValueService.Page;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.Result;
-import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ServiceTransaction.Idempotency;
-import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import io.stave.server.util.ServerContext;
 import io.vertx.core.http.HttpHeaders;
@@ -207,9 +203,8 @@ public final class MultiKeyHandler {
             if (name != null || !batch.requirements().isEmpty()) {
                 throw HttpException.invalid("atomic=false cannot be combined with 'if' or an Idempotency-Key");
             }
-            exchange.callWithRetry(
-                    () -> executeEach(shared.service(), batch.commands(), consistency),
-                    results -> respond(exchange, batch, results, consistency));
+            new NonAtomicBatch(shared.service(), batch.commands(), consistency)
+                    .execute(exchange, results -> respond(exchange, batch, results, consistency));
             return;
         }
         Idempotency idempotency = name == null ? null : KeyWriteHandler.idempotency(namespace, name, "POST", body);
@@ -229,33 +224,6 @@ public final class MultiKeyHandler {
             throw HttpException.invalid("'" + name + "' must be true or false");
         }
         return text == null ? otherwise : text.equals("true");
-    }
-
-    /**
-     * Executes each command independently, so they may span shards and some may fail. None is handed off, because the
-     * response has no way to report that.
-     */
-    public static CompletableFuture<List<Result>> executeEach(
-            KeyValueService service, List<Command> commands, Consistency consistency) {
-        Consistency level = consistency == Consistency.ONE ? Consistency.QUORUM : consistency;
-        List<CompletableFuture<Outcome>> outcomes = commands.stream()
-                .map(command -> service.execute(ServiceTransaction.of(command), level))
-                .toList();
-        return CompletableFuture.allOf(outcomes.toArray(CompletableFuture<?>[]::new))
-                .thenApply(done -> outcomes.stream()
-                        .map(outcome -> outcome.join().result())
-                        .toList())
-                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(asPartialFailure(failure)));
-    }
-
-    /** A rejection says that nothing was written, which holds only for its own command. */
-    private static Throwable asPartialFailure(Throwable failure) {
-        return ServiceException.cause(failure) instanceof ServiceException refusal
-                ? new ServiceException(
-                        refusal.reason(),
-                        "other operations may have taken effect, but one failed: " + refusal.getMessage(),
-                        refusal)
-                : failure;
     }
 
     private void respond(Exchange exchange, BatchOperations batch, List<Result> results, Consistency consistency) {

@@ -17,6 +17,7 @@ import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Item;
 import io.stave.server.service.KeyValueService.Page;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.PartialWrites;
 import io.stave.server.util.Grant.Right;
 import io.stave.server.util.MemoryBudget.Share;
 import java.util.ArrayList;
@@ -85,7 +86,9 @@ final class NamespaceCommands {
         if (!namespaces.hasNext()) {
             return CompletableFuture.completedFuture(null);
         }
-        return service.clear(namespaces.next()).thenCompose(count -> clear(service, namespaces));
+        return service.clear(namespaces.next()).thenCompose(count -> clear(service, namespaces)
+                .exceptionallyCompose(failure ->
+                        CompletableFuture.failedFuture(count > 0 ? PartialWrites.afterWrites(failure) : failure)));
     }
 
     private static CompletableFuture<Page> list(

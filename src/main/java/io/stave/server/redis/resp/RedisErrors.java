@@ -1,5 +1,6 @@
 package io.stave.server.redis.resp;
 
+import io.stave.server.service.HashCommand;
 import io.stave.server.service.ServiceException;
 import io.stave.server.util.AccessException;
 import java.lang.System.Logger;
@@ -45,7 +46,8 @@ public final class RedisErrors {
     public static boolean mayBeCausedByOneCommand(Throwable failure) {
         return ServiceException.cause(failure) instanceof ServiceException known
                 && switch (known.reason()) {
-                    case BUSY, UNAVAILABLE, OUTCOME_UNKNOWN, MOVED -> false;
+                    case UNAVAILABLE -> HashCommand.isUnsupported(known); // otherwise each would wait for a leader
+                    case OUTCOME_UNKNOWN, MOVED -> false;
                     default -> true;
                 };
     }

@@ -122,9 +122,9 @@ public final class ScriptEngine implements Procedure {
         running.add(run);
         try {
             Object result = run.run(script.script());
-            return ReplyWriter.write(run, result, request.resp3(), run.isResp3());
+            return client.checked(ReplyWriter.write(run, result, request.resp3(), run.isResp3()));
         } catch (LuaError e) {
-            return ReplyWriter.error(line(e, script));
+            return client.checked(ReplyWriter.error(line(e, script)));
         } catch (StoppedException e) {
             throw new StoppedException(e.getMessage() + "; nothing was written. script: " + script.digest());
         } finally {

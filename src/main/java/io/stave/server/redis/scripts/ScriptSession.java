@@ -13,11 +13,14 @@ import io.stave.server.redis.resp.RespOutput;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.Procedure;
 import io.stave.server.service.ServiceException;
+import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.util.AccessException;
 import io.stave.server.util.Grant;
 import io.stave.server.util.Grant.Right;
 import io.stave.server.util.ServerContext;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -29,10 +32,14 @@ import org.jspecify.annotations.Nullable;
 final class ScriptSession extends RedisSession {
 
     private static final Outcome NOTHING = new Outcome(true, -1, List.of());
+    private static final byte[] OOM = "-OOM ".getBytes(StandardCharsets.US_ASCII);
 
     private final Grant grant;
     private final Procedure.Data data;
     private final IncomingValue incoming;
+
+    /** The latest rejection by a quota, if any. */
+    private @Nullable ServiceException overQuota;
 
     /**
      * Creates the session.
@@ -48,7 +55,12 @@ final class ScriptSession extends RedisSession {
         namespace(chosen);
     }
 
-    /** Executes a command and writes its reply. */
+    /**
+     * Executes a command and writes its reply.
+     *
+     * @throws ServiceException if the failure is transient. The script cannot catch it, so that nothing is written when
+     *     the client is told to retry
+     */
     void run(CommandArgs words, boolean onlyReads, RespOutput out) {
         RedisCommand definition = verbs().find(words, 0);
         String refusal = rejection(definition, words, onlyReads);
@@ -67,11 +79,30 @@ final class ScriptSession extends RedisSession {
             queue.writeOne(queue.commands().isEmpty() ? NOTHING : data.execute(queue.commands()), out);
             queue.afterCommit().forEach(action -> data.afterwards(words.cost(), action));
         } catch (ReplyException | ServiceException | AccessException e) {
+            if (e instanceof ServiceException rejected) {
+                if (rejected.invitesRetry()) {
+                    throw rejected;
+                }
+                overQuota = rejected.reason() == Reason.QUOTA_EXCEEDED ? rejected : overQuota;
+            }
             out.truncate(place);
             out.error(RedisErrors.line(e));
         } finally {
             leaveTransaction(false);
         }
+    }
+
+    /**
+     * Returns the script's reply, unless that passes on a quota's rejection. Clients take {@code -OOM} to mean that
+     * nothing was written.
+     *
+     * @throws ServiceException to discard the script's writes in that case
+     */
+    byte[] checked(byte[] reply) {
+        if (overQuota != null && Arrays.equals(reply, 0, Math.min(reply.length, OOM.length), OOM, 0, OOM.length)) {
+            throw overQuota;
+        }
+        return reply;
     }
 
     private @Nullable String rejection(RedisCommand definition, CommandArgs words, boolean onlyReads) {
