@@ -111,6 +111,7 @@ final class DeferredReads implements NonBlockingReads {
             Object jfrEvent = events.beginOperation();
             byte[] fetched = cold.fetch(at.mapping, at.offset, at.length);
             events.ended(jfrEvent, "read");
+            decoder.beforeCopy();
             RecordReader reader = READER.get();
             try (RecordReader.Loan loan = reader.lend(at.segment, at.offset, at.length, fetched, key, 0, key.length)) {
                 boolean expired = reader.expiry() != RecordFormat.NO_EXPIRY && reader.expiry() <= now;

@@ -23,6 +23,9 @@ public interface NonBlockingReads {
     /** Converts a value, whose buffer is valid only during the call. */
     interface Decoder<R> {
         R decode(ByteBuffer value, long version);
+
+        /** Called after the disk read, before the value is copied or decompressed. May wait briefly for memory. */
+        default void beforeCopy() {}
     }
 
     /**

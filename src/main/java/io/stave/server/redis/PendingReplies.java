@@ -102,6 +102,11 @@ final class PendingReplies {
         return first != null && first.done;
     }
 
+    /** Returns whether all replies before this one have been written. */
+    boolean isNext(PendingReply<?> reply) {
+        return replies.peek() == reply;
+    }
+
     /** Removes the oldest command. */
     PendingReply<?> remove() {
         PendingReply<?> first = replies.remove();

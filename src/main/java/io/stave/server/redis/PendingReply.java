@@ -86,6 +86,14 @@ final class PendingReply<T extends @Nullable Object> extends LoopCompletion
         deliver();
     }
 
+    /** Accepts a point read's result on the event loop, and takes over the memory reserved for it. */
+    void complete(@Nullable T value, @Nullable Throwable thrown, long reserved) {
+        reservedBytes = reserved;
+        result = value;
+        failure = thrown;
+        deliver();
+    }
+
     /** Returns whether the reply is too large to encode on the event loop. */
     boolean isLarge() {
         return isLarge;

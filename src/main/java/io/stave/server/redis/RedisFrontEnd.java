@@ -159,7 +159,10 @@ public final class RedisFrontEnd {
                 completion.connection.fail(e); // continue with the other connections
             }
         }
-        for (LoopCompletion completion = last; completion != null; completion = completion.next) {
+        while (last != null) {
+            LoopCompletion completion = last;
+            last = completion.next;
+            completion.next = null; // one that stays pending must not keep the results of the others alive
             try {
                 if (completion.connection.replies().isReady()) {
                     completion.connection.run();

@@ -42,6 +42,7 @@ public final class ReplySequencer {
     private final Share share;
     private final ReplySender sender;
     private final PendingReplies pending = new PendingReplies();
+    private final ReadPipeline reads;
     private final WritePipeline writes;
     private final ScriptPipeline calls;
 
@@ -77,6 +78,7 @@ public final class ReplySequencer {
         this.context = context;
         this.share = share;
         this.sender = new ReplySender(context);
+        this.reads = new ReadPipeline(connection, pending, shared.memory(), context.executor());
         this.writes = new WritePipeline(connection, frontEnd.rewrites());
         this.calls = new ScriptPipeline(connection);
         this.definition = frontEnd.verbs().unknown();
@@ -134,23 +136,30 @@ public final class ReplySequencer {
             return;
         }
         CompletableFuture<@Nullable Value> value = shared.service().get(key, consistency);
-        if (!pending.isEmpty() || !value.isDone() || value.isCompletedExceptionally()) {
+        if (!pending.isEmpty()
+                || !value.isDone()
+                || value.isCompletedExceptionally()
+                || !replyToRead(replyWriter, value.join())) {
             Reply<@Nullable Value> later = (found, out) -> writeRead(replyWriter, found, out);
-            var unused = value.whenComplete(add(later, false, cost + pendingBytes(value)));
-            return;
+            long estimate = pendingBytes(value);
+            reads.add(add(later, false, cost + estimate), estimate, key, consistency, value);
         }
-        Value found = value.join();
-        countRead(found);
+    }
+
+    /** Replies with a value at once. Returns false if there is no memory for that. */
+    private boolean replyToRead(Reply<@Nullable Value> replyWriter, @Nullable Value found) {
         long length = found == null ? 0 : found.bytes().length;
         connection.addWork(length);
-        if (length <= MemoryBudget.UNCOUNTED) {
-            replyNow(replyWriter, found);
-        } else if (share.tryReserve(length)) {
-            replyNow(replyWriter, found);
-            share.release(length);
-        } else {
-            throw ResultSizes.noMemory(definition);
+        boolean isCharged = length > MemoryBudget.UNCOUNTED;
+        if (isCharged && !share.tryReserve(length)) {
+            return false;
         }
+        countRead(found);
+        replyNow(replyWriter, found);
+        if (isCharged) {
+            share.release(length);
+        }
+        return true;
     }
 
     /**
@@ -210,6 +219,7 @@ public final class ReplySequencer {
     long bytes() {
         return sender.unsent()
                 + pending.bytes()
+                - reads.estimatedBytes()
                 + (streamedReply == null ? 0 : streamedReply.bytes())
                 + (subscriber == null ? 0 : subscriber.bytes());
     }
@@ -219,9 +229,11 @@ public final class ReplySequencer {
         return isMidFrame() || pending.isFull() || !context.channel().isWritable();
     }
 
-    /** Returns whether a reply can be written now. */
+    /** Returns whether a reply can be written now, or its value read again. */
     boolean isReady() {
-        return !isMidFrame() && pending.isReady();
+        return !isMidFrame()
+                && (pending.isReady()
+                        || (reads.mustRepeat() && context.channel().isWritable()));
     }
 
     /** Returns whether all replies have been written. */
@@ -241,6 +253,10 @@ public final class ReplySequencer {
     /** Writes the replies that are ready. */
     void write(RespOutput out) {
         while (isReady()) {
+            if (!pending.isReady()) {
+                reads.repeat();
+                continue;
+            }
             PendingReply<?> reply = pending.remove();
             if (reply.isLarge()) {
                 RespOutput own = new RespOutput(shared.memory());
@@ -433,6 +449,7 @@ public final class ReplySequencer {
             streamedReply.close();
         }
         endSubscriptions();
+        reads.close();
         writes.close();
         calls.close();
         frontEnd.rewrites().release(connection);

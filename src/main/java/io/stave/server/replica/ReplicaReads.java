@@ -48,13 +48,7 @@ abstract class ReplicaReads {
 
     private static final QuotaUsage UNLIMITED = new QuotaUsage(Map.of());
 
-    /** The number of cold reads in flight per process, which is the queue depth that they give the disk. */
-    private static final int READ_THREADS = 32;
-
-    /** With this many cold reads queued, callers read for themselves, which throttles their clients. */
-    private static final int MAX_QUEUED_READS = 16_384;
-
-    private static final Executor COLD_READS = coldReadPool();
+    private static final ColdReadPool COLD_READS = ColdReadPool.SHARED;
 
     final TransactionLog log;
     final ChunkedValues longValues;
@@ -70,18 +64,6 @@ abstract class ReplicaReads {
     ReplicaReads(TransactionLog log, Executor workers) {
         this.log = log;
         this.longValues = new ChunkedValues(this::store, log, workers);
-    }
-
-    private static Executor coldReadPool() {
-        ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                READ_THREADS,
-                READ_THREADS,
-                10,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(MAX_QUEUED_READS),
-                DaemonThreads.numbered("stave-cold-read"));
-        pool.allowCoreThreadTimeOut(true);
-        return pool;
     }
 
     /** The current store, which may be replaced later. */
@@ -192,7 +174,7 @@ abstract class ReplicaReads {
     public CompletableFuture<@Nullable Value> getAsync(NamespacedKey key) {
         try {
             CompletableFuture<@Nullable Value> cold = store() instanceof NonBlockingReads.Source source
-                    ? source.nonBlocking().readIfCold(key.stored(), ValueCodec::decode, COLD_READS)
+                    ? source.nonBlocking().readIfCold(key.stored(), COLD_READS, COLD_READS)
                     : null;
             if (cold == null) {
                 return CompletableFuture.completedFuture(get(key));
@@ -244,6 +226,7 @@ abstract class ReplicaReads {
             if (reads.commands().size() > 1) {
                 store().prefetch(keysOfGets(reads)); // outside the lock, so that writers do not wait for the disk
             }
+            COLD_READS.beforeTransaction(reads.commands().size());
             batches.readLock().lock();
             try {
                 long later = Math.max(time(), now);

@@ -5,7 +5,7 @@ package io.stave.server.runtime;
  *
  * <pre>
  * scope             sum, before clamping
- * server            50/64
+ * server            54/64
  * each event loop    7/64
  * each shard        85/256     (a single server has one shard)
  * each peer          3/32
@@ -29,6 +29,8 @@ public enum HeapBudget {
     EXPIRING_KEYS(16, 256),
     /** Handed-off writes that are superseded in the log, but not yet in the local replica. */
     SUPERSEDED_HAND_OFFS(16),
+    /** Values that threads have read from the disk, until they are charged to a connection. */
+    COLD_READS(16, 4, 128),
     SCRIPT_CACHE(64, 16),
     SCAN_CURSORS(64, 16),
 

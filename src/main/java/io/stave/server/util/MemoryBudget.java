@@ -94,6 +94,14 @@ public final class MemoryBudget {
         return false;
     }
 
+    /**
+     * {@return whether there is room for a value that can be dropped and read again instead} Such values get at most
+     * half the budget, so that a burst of cold reads causes no other request to be rejected.
+     */
+    public boolean hasSpare(long bytes) {
+        return reserved.get() + bytes <= limit / 2;
+    }
+
     /** Releases reserved bytes. */
     public void release(long bytes) {
         reserved.addAndGet(-bytes);

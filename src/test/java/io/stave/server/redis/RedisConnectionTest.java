@@ -24,6 +24,7 @@ import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.ShardInfo;
 import io.stave.server.service.Slots;
+import io.stave.server.service.Value;
 import io.stave.server.util.AccessControl;
 import io.stave.server.util.Grant;
 import io.stave.server.util.Grant.Right;
@@ -667,7 +668,9 @@ class RedisConnectionTest {
                 KeyValueService.class.getClassLoader(),
                 new Class<?>[] {KeyValueService.class},
                 (proxy, method, arguments) -> CompletableFuture.supplyAsync(
-                        () -> new Outcome(true, -1, List.of()),
+                        () -> method.getName().equals("get")
+                                ? Value.of(new Value.Chunks(1, 2 << 20), null, 0, Value.NEVER, 1)
+                                : new Outcome(true, -1, List.of()),
                         CompletableFuture.delayedExecutor(10, TimeUnit.MILLISECONDS)));
         Vertx vertx = Vertx.vertx();
         try {

@@ -1,19 +1,20 @@
 package io.stave.server.run;
 
-import io.stave.server.redis.RedisCommandTable;
-import io.stave.server.redis.channels.PubSubBroker;
-import io.stave.server.redis.scripts.ScriptEngine;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.stave.server.http.HttpFrontEnd;
 import io.stave.server.metrics.RequestMetrics;
+import io.stave.server.redis.RedisCommandTable;
 import io.stave.server.redis.RedisFrontEnd;
+import io.stave.server.redis.channels.PubSubBroker;
 import io.stave.server.redis.commands.RedisCommands;
+import io.stave.server.redis.scripts.ScriptEngine;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.util.AccessControl;
 import io.stave.server.util.MemoryBudget;
 import io.stave.server.util.RateLimits;
 import io.stave.server.util.ServerContext;
 import io.vertx.core.AbstractVerticle;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -32,6 +33,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -42,6 +44,7 @@ public final class FrontEnds implements AutoCloseable {
     private final HttpClient client = HttpClient.newHttpClient();
     private final MemoryBudget memory = new MemoryBudget();
     private final AtomicInteger connections = new AtomicInteger();
+    private Context eventLoop;
     private int httpPort;
     private int redisPort;
 
@@ -62,6 +65,7 @@ public final class FrontEnds implements AutoCloseable {
         join(vertx.deployVerticle(new AbstractVerticle() {
             @Override
             public void start(Promise<Void> started) {
+                eventLoop = context;
                 HttpFrontEnd http = new HttpFrontEnd(vertx, shared, "127.0.0.1");
                 RedisFrontEnd redis = new RedisFrontEnd(vertx, shared, verbs);
                 vertx.createHttpServer()
@@ -99,6 +103,18 @@ public final class FrontEnds implements AutoCloseable {
     /** The memory budget of the connections. */
     public MemoryBudget memory() {
         return memory;
+    }
+
+    /** Blocks the event loop until the returned future is completed. */
+    CompletableFuture<?> blockEventLoop() {
+        CompletableFuture<?> blocked = new CompletableFuture<>();
+        CompletableFuture<?> gate = new CompletableFuture<>();
+        eventLoop.runOnContext(here -> {
+            blocked.complete(null);
+            gate.join();
+        });
+        blocked.join();
+        return gate;
     }
 
     /** The number of HTTP connections. */

@@ -14,7 +14,7 @@ class HeapBudgetTest {
 
     @Test
     void heapBudgetsAddUpToTheDocumentedFractions() {
-        assertEquals(HEAP * 50 / 64, sum(HeapBudget.REQUESTS, HeapBudget.SCAN_CURSORS));
+        assertEquals(HEAP * 54 / 64, sum(HeapBudget.REQUESTS, HeapBudget.SCAN_CURSORS));
         assertEquals(HEAP * 7 / 64, sum(HeapBudget.WAITING_BODIES, HeapBudget.REPLY_BUFFER));
         assertEquals(HEAP * 85 / 256, sum(HeapBudget.PENDING_WRITES, HeapBudget.REPLICA_CHANGES));
         assertEquals(HEAP * 3 / 32, sum(HeapBudget.PEER_QUEUE, HeapBudget.FORWARDED_MESSAGES));

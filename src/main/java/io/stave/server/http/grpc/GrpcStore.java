@@ -1,6 +1,5 @@
 package io.stave.server.http.grpc;
 
-import io.stave.server.http.routes.NonAtomicBatch;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.stave.server.grpc.v1.AddRequest;
@@ -28,7 +27,7 @@ import io.stave.server.http.routes.BatchOperations.Kind;
 import io.stave.server.http.routes.HashJson;
 import io.stave.server.http.routes.KeyReadHandler;
 import io.stave.server.http.routes.KeyWriteHandler;
-import io.stave.server.http.routes.MultiKeyHandler;
+import io.stave.server.http.routes.NonAtomicBatch;
 import io.stave.server.http.routes.Representation;
 import io.stave.server.http.routes.ValueFinder;
 import io.stave.server.metrics.HotKeys;
@@ -90,7 +89,7 @@ public final class GrpcStore {
             KeyWriteHandler writer) {
         this.shared = shared;
         this.memory = memory;
-        this.finder = new ValueFinder(memory);
+        this.finder = new ValueFinder(shared.memory(), memory);
         this.guard = guard;
         this.hotKeys = hotKeys;
         this.streams = new GrpcStreams(shared, this, reader, writer);
@@ -348,8 +347,8 @@ public final class GrpcStore {
             if (once != null || !operations.requirements().isEmpty()) {
                 throw HttpException.invalid("'separately' cannot be combined with a condition or an idempotency_key");
             }
-            new NonAtomicBatch(shared.service(), operations.commands(), consistency).execute(call.exchange(),
-                            results -> sendResponse(call, operations, results, consistency));
+            new NonAtomicBatch(shared.service(), operations.commands(), consistency)
+                    .execute(call.exchange(), results -> sendResponse(call, operations, results, consistency));
             return;
         }
         ServiceTransaction transaction =

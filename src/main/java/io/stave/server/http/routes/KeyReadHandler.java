@@ -48,7 +48,7 @@ public final class KeyReadHandler {
     public KeyReadHandler(ServerContext shared, MemoryQueue memory) {
         this.shared = shared;
         this.memory = memory;
-        this.finder = new ValueFinder(memory);
+        this.finder = new ValueFinder(shared.memory(), memory);
     }
 
     /** Responds with the value in the given format. */

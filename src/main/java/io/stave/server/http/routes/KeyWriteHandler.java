@@ -64,7 +64,11 @@ public final class KeyWriteHandler {
             return;
         }
         exchange.pause();
-        exchange.then(shared.service().get(key, Consistency.QUORUM), found -> {
+        // The bytes are not charged to the request, so they must not queue for the event loop.
+        CompletableFuture<@Nullable Value> current = shared.service()
+                .get(key, Consistency.QUORUM)
+                .<@Nullable Value>thenApply(found -> found == null ? null : found.withoutBytes());
+        exchange.then(current, found -> {
             if (!Preconditions.mayWrite(exchange, found)) {
                 throw Preconditions.failed(key.bytes(), found);
             }

@@ -17,9 +17,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ValueFinder {
 
+    private final MemoryBudget budget;
     private final MemoryQueue memory;
 
-    public ValueFinder(MemoryQueue memory) {
+    /** A value on its way to the event loop, and the bytes reserved for that; or the size of one that was dropped. */
+    private record Arrival(@Nullable Value value, long reserved, long dropped) {}
+
+    public ValueFinder(MemoryBudget budget, MemoryQueue memory) {
+        this.budget = budget;
         this.memory = memory;
     }
 
@@ -27,7 +32,7 @@ public final class ValueFinder {
      * Reads a value.
      *
      * @param read calls the service
-     * @param needed the memory that the response needs
+     * @param needed the memory that the response needs; called on any thread
      * @param next receives the value once that memory is reserved
      */
     public void find(
@@ -50,16 +55,36 @@ public final class ValueFinder {
             ToLongFunction<@Nullable Value> needed,
             Consumer<@Nullable Value> next,
             long taken) {
-        exchange.then(read.get(), value -> {
-            long bytes = needed.applyAsLong(value);
-            exchange.client().expect(bytes);
-            if (bytes > taken && !exchange.memory().tryReserve(bytes - taken)) {
-                // Drop the value, and read it again when memory is available.
-                memory.await(exchange, bytes - taken, () -> read(exchange, read, needed, next, bytes));
-                return;
-            }
-            exchange.memory().free(Math.max(0, taken - bytes));
-            next.accept(value);
-        });
+        CompletableFuture<@Nullable Value> found = read.get();
+        boolean isHere = found.isDone();
+        exchange.then(
+                found.thenApply(value -> isHere ? new Arrival(value, 0, 0) : admit(value, needed, taken)), arrival -> {
+                    if (arrival.reserved > 0) {
+                        budget.release(arrival.reserved);
+                    }
+                    Value value = arrival.value;
+                    long bytes = arrival.dropped > 0 ? arrival.dropped : needed.applyAsLong(value);
+                    exchange.client().expect(bytes);
+                    if (bytes > taken
+                            && (arrival.dropped > 0 || !exchange.memory().tryReserve(bytes - taken))) {
+                        // Drop the value, and read it again when memory is available.
+                        memory.await(exchange, bytes - taken, () -> read(exchange, read, needed, next, bytes));
+                        return;
+                    }
+                    exchange.memory().free(Math.max(0, taken - bytes));
+                    next.accept(value);
+                });
+    }
+
+    /** Runs on the thread that has read the value, since any number of them may queue for the event loop. */
+    private Arrival admit(@Nullable Value value, ToLongFunction<@Nullable Value> needed, long taken) {
+        long length = value == null ? 0 : value.bytes().length;
+        if (length <= Math.max(taken, MemoryBudget.UNCOUNTED)) {
+            return new Arrival(value, 0, 0);
+        }
+        long bytes = Math.max(length, needed.applyAsLong(value));
+        return budget.hasSpare(bytes) && budget.tryReserve(bytes)
+                ? new Arrival(value, bytes, 0)
+                : new Arrival(null, 0, bytes);
     }
 }
