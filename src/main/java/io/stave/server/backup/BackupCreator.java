@@ -37,6 +37,9 @@ public final class BackupCreator {
     /** These belong to the process that has the store open. */
     private static final Set<String> EXCLUDED_FILES = Set.of("LOCK", "OWNER");
 
+    /** The keydir image: a cache that grows with all keys and is rewritten often. An open rebuilds it. */
+    private static final String IMAGE_PREFIX = "keydir";
+
     private static final int ATTEMPTS = 10;
 
     private BackupCreator() {}
@@ -104,7 +107,7 @@ public final class BackupCreator {
         }
         for (Path file : all) {
             String name = file.getFileName().toString();
-            if (!EXCLUDED_FILES.contains(name) && !name.endsWith(".tmp")) {
+            if (!EXCLUDED_FILES.contains(name) && !name.endsWith(".tmp") && !name.startsWith(IMAGE_PREFIX)) {
                 String path = store.relativize(file).toString().replace('\\', '/');
                 files.put(StoredFile.of(directory + path, file), file);
             }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.stave.ClassPaths;
 import io.stave.Durability;
+import io.stave.engine.format.image.TableFile;
 import io.stave.engine.io.PowerCut;
 import io.stave.server.backup.BackupException.Reason;
 import io.stave.server.replica.local.StandaloneService;
@@ -408,5 +409,14 @@ class DirectoryBackupTest extends BackupContract {
         for (String address : List.of("", "ftp://x/y", "s3://", "s3://user@bucket/x", "s3://bucket?colour=red")) {
             assertThrows(BackupException.class, () -> Repository.open(address, false), address);
         }
+    }
+
+    @Test
+    void keydirImageIsNotUploaded() throws IOException {
+        Node node = new Node("a", "0123abcd").write("1.seg", "data").write(TableFile.name(7), "old table");
+        backUp(node);
+        BackupCreator.Result second = backUp(node.write("2.seg", "more").write(TableFile.name(7), "new table"));
+        assertEquals("more".length(), second.bytes());
+        assertEquals(Map.of("store/1.seg", "data", "store/2.seg", "more"), restored(second.id()));
     }
 }
