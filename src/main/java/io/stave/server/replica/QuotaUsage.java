@@ -66,6 +66,11 @@ final class QuotaUsage {
                 uncounted = uncounted.plus(charge);
             }
         }
+
+        /** Whether a count of the same slots could find nothing new, because no key can have expired. */
+        boolean isExact(long now) {
+            return surplus.max == 0 && used.mayHaveExpired(now) == 0;
+        }
     }
 
     /**
@@ -325,7 +330,7 @@ final class QuotaUsage {
 
     /**
      * Recounts to account for expired keys: every ten minutes, after a split, and soon after a quota is reached, since
-     * a cache would otherwise stay full of expired entries. Runs at most a tenth of the time. Call once per second.
+     * a cache would otherwise stay full of expired entries. Skips namespaces whose usage is exact. Runs at most a tenth of the time. Call once per second.
      */
     void recount(Stave store) {
         if (!isLimited() || !counting.compareAndSet(false, true)) {
@@ -338,7 +343,7 @@ final class QuotaUsage {
                     || (began - next >= 0
                             && (limitReached.getAndSet(false) || began - counted > MAX_RECOUNT_INTERVAL_NANOS));
             if (due && !retired) {
-                count(store);
+                count(store, false);
                 counted = System.nanoTime();
                 next = counted + 9 * (counted - began);
             }
@@ -398,26 +403,34 @@ final class QuotaUsage {
 
     /** Recounts this shard's keys without blocking writes. */
     void count(Stave store) {
+        count(store, true);
+    }
+
+    private void count(Stave store, boolean all) {
         long started;
         Slots slots;
         Snapshot snapshot;
+        List<Counter> due;
         synchronized (this) {
             snapshot = store.snapshot();
             started = ++generation;
             slots = ownSlots;
-            UsageTally none = UsageTally.startingAt(snapshot.time().toEpochMilli());
-            counters.forEach(counter -> counter.uncounted = none);
+            long now = snapshot.time().toEpochMilli();
+            due = counters.stream()
+                    .filter(counter -> all || !slots.equals(countedSlots) || !counter.isExact(now))
+                    .toList();
+            due.forEach(counter -> counter.uncounted = UsageTally.startingAt(now));
         }
         List<UsageTally> found;
         try (snapshot) {
-            found = counters.stream()
+            found = due.stream()
                     .map(counter -> scan(snapshot, counter.namespace, slots))
                     .toList();
         }
         synchronized (this) {
             if (generation == started) {
                 for (int i = 0; i < found.size(); i++) {
-                    Counter counter = counters.get(i);
+                    Counter counter = due.get(i);
                     counter.used = found.get(i).plus(Objects.requireNonNull(counter.uncounted));
                     counter.uncounted = null;
                     counter.surplus = Surplus.NONE;

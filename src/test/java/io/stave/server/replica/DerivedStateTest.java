@@ -263,6 +263,23 @@ class DerivedStateTest {
     }
 
     @Test
+    void recountReadsOnlyNamespacesInWhichKeysMayHaveExpired() {
+        Map<Namespace, Long> quotas = Map.of(SHOP, 20L, Namespace.DEFAULT, 100L);
+        Command other = new Put(NamespacedKey.of(Namespace.DEFAULT, new byte[1]), new byte[1]);
+        runAndClose(standalone("a", quotas), other, expiring(1, now + 9_000), expiring(2, now + 15_000));
+        for (int valuesToRead : new int[] {0, 1}) {
+            try (LocalReplica server = standalone("a", quotas)) {
+                now += valuesToRead * 10_000L;
+                assertThrows(ServiceException.class, () -> run(server, put(3, 10)));
+                server.giveUp();
+                server.recount();
+                assertEquals(valuesToRead, valuesRead);
+                assertEquals(20 - 10 * valuesToRead, used(server));
+            }
+        }
+    }
+
+    @Test
     void parentLeavesTheQuotaOfMovedKeysToTheChild() {
         Slots half = new Slots(0, Slots.COUNT / 2);
         try (Replica parent = replica("a", Map.of(SHOP, 100L))) {
