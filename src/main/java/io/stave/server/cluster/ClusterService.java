@@ -1,5 +1,7 @@
 package io.stave.server.cluster;
 
+import java.util.stream.Stream;
+import io.stave.server.replica.QuotaShares;
 import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -108,6 +110,7 @@ public final class ClusterService implements KeyValueService {
     private final HandOffService handOffs;
     private final BackupParticipant backups;
     private final NodeStats stats;
+    private final QuotaExchange quotaExchange;
 
     /** Whether data from before a rejoin is still on disk. Confined to the housekeeping thread. */
     private boolean hasOldData;
@@ -214,6 +217,8 @@ public final class ClusterService implements KeyValueService {
                     router,
                     () -> membership.isMember() && !home.supervisor().isStopped());
             this.backups = new BackupParticipant(root, self.getEndpoint().toString(), shards, control);
+            this.quotaExchange = new QuotaExchange(node.quotas(), control, this::quotaReports);
+            control.serve(QuotaExchange.USAGE, request -> CompletableFuture.completedFuture(quotaExchange.usage()));
             new QuorumRecovery(authority, network, membership, shards, members, control).serve();
             shards.serve(control);
             NodeDirectory.writeMarker(data(), self); // Earlier releases wrote no marker.
@@ -233,11 +238,19 @@ public final class ClusterService implements KeyValueService {
         housekeeping.repeat("maintaining the home replica", 1, home::tick);
         housekeeping.repeat("maintaining the shards", 1, shards::tick);
         housekeeping.repeat("delivering hand-offs", 1, handOffs::tick);
+        housekeeping.repeat("exchanging quota usage", 1, () -> quotaExchange.tick(isSharded() ? members.responding() : List.of()));
         housekeeping.repeat("deleting the data from before the rejoin", 1, this::deleteOldData);
         housekeeping.repeat("collecting unused chunks", COLLECT_SECONDS, () -> {
             home.collectChunks();
             shards.here().forEach(LocalShard::collectChunks);
         });
+    }
+
+    private List<QuotaShares.Report> quotaReports() {
+        return shards.allLocal()
+                .filter(LocalShard::leads)
+                .flatMap(shard -> Stream.ofNullable(shard.replica().quotaReport()))
+                .toList();
     }
 
     private void deleteOldData() {

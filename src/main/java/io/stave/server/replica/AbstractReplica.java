@@ -6,7 +6,6 @@ import io.stave.Stave;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.Slots;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
@@ -30,7 +29,7 @@ public abstract class AbstractReplica extends ReplicaReads implements AutoClosea
     /** Tracks upcoming expiries; null while there is no listener. */
     private final AtomicReference<@Nullable ExpiryTracker> expiries = new AtomicReference<>();
 
-    AbstractReplica(TransactionLog log, Executor workers, Map<Namespace, Long> quotas, BatchEncoder encoder) {
+    AbstractReplica(TransactionLog log, Executor workers, QuotaShares quotas, BatchEncoder encoder) {
         super(log, workers);
         this.usage = new QuotaUsage(quotas);
         this.encoder = encoder;

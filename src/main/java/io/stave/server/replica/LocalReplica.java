@@ -63,7 +63,7 @@ public final class LocalReplica extends AbstractReplica {
      * @param quotas the maximum size of keys and values, by namespace
      */
     public LocalReplica(Supplier<Stave> opener, TransactionLog log, Executor workers, Map<Namespace, Long> quotas) {
-        super(log, workers, quotas, new BatchEncoder(Integer.MAX_VALUE));
+        super(log, workers, new QuotaShares(quotas), new BatchEncoder(Integer.MAX_VALUE));
         this.opener = opener;
         this.store = openStore();
     }

@@ -26,7 +26,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,7 +101,8 @@ final class QuotaUsage {
     /** Uncertain usage up to this size is counted during the open; clients must not wait for more. */
     static final long QUICK_COUNT_BYTES = 4L << 20;
 
-    private final List<Counter> counters;
+    private final QuotaShares shares;
+    private final List<Counter> counters = new ArrayList<>();
 
     /** The slots that determine this shard's fraction of each quota. */
     private volatile Slots ownSlots = Slots.ALL;
@@ -128,16 +128,15 @@ final class QuotaUsage {
     private long counted = System.nanoTime();
     private long next = counted;
 
-    /** Sets the byte limits of namespaces. Their usage is known after {@link #load}. */
-    QuotaUsage(Map<Namespace, Long> limits) {
-        this(limits, new AtomicBoolean());
+    /** Tracks the namespaces that have a quota. Their usage is known after {@link #load}. */
+    QuotaUsage(QuotaShares shares) {
+        this(shares, new AtomicBoolean());
+        shares.quotas().forEach((namespace, limit) -> counters.add(new Counter(namespace, limit)));
     }
 
-    private QuotaUsage(Map<Namespace, Long> limits, AtomicBoolean limitReached) {
+    private QuotaUsage(QuotaShares shares, AtomicBoolean limitReached) {
+        this.shares = shares;
         this.limitReached = limitReached;
-        this.counters = limits.entrySet().stream()
-                .map(limit -> new Counter(limit.getKey(), limit.getValue()))
-                .collect(Collectors.toCollection(ArrayList::new));
     }
 
     boolean isLimited() {
@@ -157,7 +156,7 @@ final class QuotaUsage {
 
     /** {@return a copy for a dry run} */
     synchronized QuotaUsage copy() {
-        QuotaUsage copy = new QuotaUsage(Map.of(), limitReached);
+        QuotaUsage copy = new QuotaUsage(shares, limitReached);
         copy.ownSlots = ownSlots;
         for (Counter counter : counters) {
             Counter same = new Counter(counter.namespace, counter.limit);
@@ -187,10 +186,10 @@ final class QuotaUsage {
     }
 
     private void requireRoom(Counter counter, long change, long arriving) {
-        double share = (double) ownSlots.count() / Slots.COUNT;
-        long limit = (long) (counter.limit * share);
         Surplus surplus = counter.surplus; // read first, since a count clears it last
         UsageTally used = counter.used;
+        Slots slots = ownSlots;
+        long limit = slots.equals(Slots.ALL) ? counter.limit : shares.limit(counter.namespace, slots);
         if (change <= 0 || used.bytes() + arriving + change <= limit) {
             return;
         }
@@ -330,7 +329,8 @@ final class QuotaUsage {
 
     /**
      * Recounts to account for expired keys: every ten minutes, after a split, and soon after a quota is reached, since
-     * a cache would otherwise stay full of expired entries. Skips namespaces whose usage is exact. Runs at most a tenth of the time. Call once per second.
+     * a cache would otherwise stay full of expired entries. Skips namespaces whose usage is exact. Runs at most a tenth
+     * of the time. Call once per second.
      */
     void recount(Stave store) {
         if (!isLimited() || !counting.compareAndSet(false, true)) {
@@ -374,6 +374,7 @@ final class QuotaUsage {
                 counter.surplus = new Surplus(used.surelyExpired(now), used.mayHaveExpired(now));
             }
         }
+        share();
         restrictTo(slots);
         if (!retired
                 && stored.totalBytes() <= QUICK_COUNT_BYTES
@@ -386,10 +387,33 @@ final class QuotaUsage {
     synchronized void restrictTo(Slots slots) {
         retired = slots.count() == 0;
         if (!retired && !slots.equals(ownSlots)) {
+            share();
             generation++;
             counters.forEach(counter -> counter.surplus = counter.surplus.split(counter.used.bytes(), ownSlots, slots));
             ownSlots = slots;
         }
+    }
+
+    /** {@return the usage for other shards' {@link QuotaShares}; null if it includes keys that have moved} */
+    QuotaShares.@Nullable Report report() {
+        Slots slots = countedSlots;
+        return isLimited() && !retired && slots.equals(ownSlots) ? report(slots, counter -> counter.used) : null;
+    }
+
+    private void share() {
+        QuotaShares.Report report = report();
+        if (report != null) {
+            shares.report(report);
+        }
+    }
+
+    private QuotaShares.Report report(Slots slots, Function<Counter, UsageTally> tallies) {
+        Map<Namespace, Long> bytes = new HashMap<>();
+        for (Counter counter : counters) {
+            UsageTally used = tallies.apply(counter);
+            bytes.put(counter.namespace, used.bytes() - used.surelyExpired(counter.time));
+        }
+        return new QuotaShares.Report(slots, bytes);
     }
 
     /** {@return the usage to store, including writes that are measured but not yet charged} */
@@ -429,6 +453,9 @@ final class QuotaUsage {
         }
         synchronized (this) {
             if (generation == started) {
+                if (due.size() == counters.size()) { // first, or the room of the moved keys would be granted twice
+                    shares.report(report(slots, counter -> found.get(due.indexOf(counter))));
+                }
                 for (int i = 0; i < found.size(); i++) {
                     Counter counter = due.get(i);
                     counter.used = found.get(i).plus(Objects.requireNonNull(counter.uncounted));

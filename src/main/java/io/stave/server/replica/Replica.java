@@ -111,6 +111,11 @@ public final class Replica extends AbstractReplica {
      */
     public Replica(
             Function<Options, Stave> directory, TransactionLog log, Executor workers, Map<Namespace, Long> quotas) {
+        this(directory, log, workers, new QuotaShares(quotas));
+    }
+
+    /** Opens a replica that shares the quotas with other shards. */
+    public Replica(Function<Options, Stave> directory, TransactionLog log, Executor workers, QuotaShares quotas) {
         super(log, workers, quotas, new BatchEncoder(RETAINED_BUFFER_BYTES));
         this.directory = directory;
         this.store = attach(open());
@@ -288,6 +293,11 @@ public final class Replica extends AbstractReplica {
             }
         }
         return null;
+    }
+
+    /** {@return the quota usage; null if there are no quotas, or the keys have not been counted since a split} */
+    public QuotaShares.@Nullable Report quotaReport() {
+        return usage.report();
     }
 
     @Override

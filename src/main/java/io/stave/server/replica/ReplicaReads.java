@@ -10,7 +10,6 @@ import io.stave.StoreHealth;
 import io.stave.engine.spi.NonBlockingReads;
 import io.stave.engine.spi.SelectiveCheckpoints;
 import io.stave.server.replica.codec.ValueCodec;
-import io.stave.server.runtime.DaemonThreads;
 import io.stave.server.service.ChildShard;
 import io.stave.server.service.Command;
 import io.stave.server.service.HandOff;
@@ -33,9 +32,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
@@ -46,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 /** The read and cleanup operations of a {@link Replica}. Thread-safe. */
 abstract class ReplicaReads {
 
-    private static final QuotaUsage UNLIMITED = new QuotaUsage(Map.of());
+    private static final QuotaUsage UNLIMITED = new QuotaUsage(new QuotaShares(Map.of()));
 
     private static final ColdReadPool COLD_READS = ColdReadPool.SHARED;
 

@@ -135,7 +135,7 @@ public final class ShardMerger {
     }
 
     private static ApplyBatch begin(Stave to) {
-        return new LocalApplyBatch(to, new QuotaUsage(Map.of()), 0, 0);
+        return new LocalApplyBatch(to, new QuotaUsage(new QuotaShares(Map.of())), 0, 0);
     }
 
     /** Decodes a value with an explicit version, since the record's version changes when it is copied. */

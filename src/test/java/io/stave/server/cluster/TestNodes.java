@@ -104,6 +104,10 @@ public abstract class TestNodes {
         return "";
     }
 
+    Map<Namespace, Long> quotas() {
+        return Map.of();
+    }
+
     Stave openStore(Path path, Options options) {
         return Stave.open(path, options);
     }
@@ -137,7 +141,7 @@ public abstract class TestNodes {
                 return openStore(path, options);
             }
         };
-        return ClusterService.open(data, host, Map.of(), region(node));
+        return ClusterService.open(data, host, quotas(), region(node));
     }
 
     void restart(int node) throws IOException {

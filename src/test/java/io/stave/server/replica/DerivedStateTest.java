@@ -366,6 +366,37 @@ class DerivedStateTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void quotaHoldsIfASplitLeavesAllKeysInOneShard(boolean inChild) {
+        Slots half = new Slots(0, Slots.COUNT / 2);
+        int full = IntStream.range(0, 99)
+                .filter(i -> half.has(key(i)) == inChild)
+                .findFirst()
+                .orElseThrow();
+        QuotaShares shares = new QuotaShares(Map.of(SHOP, 1_000L));
+        Function<String, Replica> start =
+                name -> new Replica(options -> open(name, options), NO_LOG, Runnable::run, shares);
+        try (Replica parent = start.apply("a")) {
+            run(parent, put(full, 950));
+            run(parent, new Command.SplitShard(2, half, List.of("node")));
+            parent.checkpoint(directory.resolve("snapshot"));
+            Stave.restore(directory.resolve("snapshot"), directory.resolve("b"));
+            ReplicaState.inherit(directory.resolve("b"), parent.children().get(0));
+            try (Replica child = start.apply("b")) {
+                Replica empty = inChild ? parent : child;
+                Replica other = inChild ? child : parent;
+                empty.recount();
+                assertRoom(empty, 50);
+                other.recount();
+                assertRoom(empty, 50);
+                run(other, put(full, 600));
+                shares.report(other.quotaReport());
+                assertRoom(empty, 400);
+            }
+        }
+    }
+
     @Test
     void repeatedCountsFollowWritesAndExpiriesWithoutScanning() {
         int keys = KeyCounts.COUNT_SCAN_KEYS + 500;

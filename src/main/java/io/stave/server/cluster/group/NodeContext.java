@@ -8,6 +8,7 @@ import io.stave.server.cluster.node.HandOffStore;
 import io.stave.server.cluster.wire.PeerNetwork;
 import io.stave.server.cluster.wire.TransferThrottle;
 import io.stave.server.replica.KeyEventSource;
+import io.stave.server.replica.QuotaShares;
 import io.stave.server.replica.ScanExecutor;
 import io.stave.server.replica.procedures.ProcedureRunner;
 import io.stave.server.service.Namespace;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param maintenance runs long tasks that no request waits for, such as Raft snapshots
  * @param throttle throttles snapshot transfers to new replicas
  * @param handOffs decides what log entries must record for hand-offs
- * @param quotas the maximum bytes of keys and values, for each namespace that has a limit
+ * @param quotaShares divides the namespaces' quotas among the shards
  * @param region the node's region; empty if not set
  * @param compression how merges store the replicas' values; null to keep them as they are
  * @param epoch the current recovery epoch, see {@link QuorumRecovery}
@@ -45,7 +46,7 @@ public record NodeContext(
         RaftLogStore log,
         TransferThrottle throttle,
         HandOffTracker handOffs,
-        Map<Namespace, Long> quotas,
+        QuotaShares quotaShares,
         String region,
         @Nullable Compression compression,
         AtomicLong epoch,
@@ -81,7 +82,7 @@ public record NodeContext(
                 new RaftLogStore(root, machine),
                 new TransferThrottle(System::nanoTime),
                 new HandOffTracker(machine::nanos, new HandOffStore(handOffs(root))),
-                quotas,
+                new QuotaShares(quotas),
                 region,
                 compression,
                 new AtomicLong(),

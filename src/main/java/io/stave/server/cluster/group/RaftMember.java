@@ -158,7 +158,7 @@ public final class RaftMember implements AutoCloseable {
                                     context.node().withCompression(options.listener(listener))),
                     log,
                     context.node().workers(),
-                    context.node().quotas());
+                    context.node().quotaShares());
             context.clock().applied(replica.time());
             NodeImpl starting = (NodeImpl) RaftServiceFactory.createRaftNode(context.name(), context.self());
             node = starting;

@@ -7,6 +7,7 @@ import io.stave.server.cluster.machine.NodeHost;
 import io.stave.server.cluster.node.HandOffStore;
 import io.stave.server.cluster.wire.TransferThrottle;
 import io.stave.server.replica.KeyEventSource;
+import io.stave.server.replica.QuotaShares;
 import io.stave.server.replica.Replica;
 import io.stave.server.replica.procedures.ProcedureRunner;
 import java.nio.file.Path;
@@ -34,7 +35,7 @@ public final class SimulatedMember {
                 new HandOffTracker(
                         machine::nanos,
                         new HandOffStore(NodeContext.handOffs(root), MAX_HAND_OFF_BYTES, machine::open)),
-                Map.of(),
+                new QuotaShares(Map.of()),
                 "",
                 null,
                 new AtomicLong(),
