@@ -3,7 +3,9 @@ package io.stave.server.service;
 import io.stave.CorruptionException;
 import io.stave.KeyCollisionException;
 import io.stave.StoreFullException;
+import java.nio.channels.ClosedChannelException;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** Thrown when a request fails, with a message for the user and a reason for the protocol layer. */
@@ -66,12 +68,25 @@ public final class ServiceException extends RuntimeException {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 
+    /** {@return a failure's message} Timeouts and exceptions for a closed channel have none of their own. */
+    public static String describe(Throwable failure) {
+        Throwable cause = cause(failure);
+        String message = cause.getMessage();
+        if (message != null) {
+            return message;
+        }
+        if (cause instanceof TimeoutException) {
+            return "timed out";
+        }
+        return cause instanceof ClosedChannelException ? "the connection was closed" : cause.toString();
+    }
+
     /** {@return the user-facing exception for a failure that wrote nothing} */
     public static ServiceException refusal(Throwable failure) {
         if (failure instanceof ServiceException known) {
             return known;
         }
-        String message = String.valueOf(failure.getMessage());
+        String message = describe(failure);
         if (failure instanceof StoreFullException) {
             String full =
                     "the disk is full; nothing was written. Deletes are accepted, and writes resume when there is space";

@@ -242,8 +242,7 @@ public final class LeaderClient {
     }
 
     private static Attempt<Outcome> unknown(Throwable failure) {
-        return Attempt.failed(
-                Proposal.unknown(String.valueOf(ServiceException.cause(failure).getMessage())));
+        return Attempt.failed(Proposal.unknown(ServiceException.describe(failure)));
     }
 
     /** Restarts the TTLs of a write that was sent at a time of {@link NodeHost#nanos}, and whose reply was delayed. */

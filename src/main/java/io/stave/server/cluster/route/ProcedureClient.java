@@ -140,8 +140,7 @@ final class ProcedureClient {
                     return CompletableFuture.completedFuture(
                             mayBeRepeated
                                     ? Attempt.retry()
-                                    : Attempt.failed(Proposal.unknown(String.valueOf(
-                                            ServiceException.cause(failure).getMessage()))));
+                                    : Attempt.failed(Proposal.unknown(ServiceException.describe(failure))));
                 });
     }
 

@@ -251,6 +251,6 @@ public final class RemoteShard implements ShardHandle {
         Throwable cause = ServiceException.cause(failure);
         return cause instanceof ServiceException known
                 ? known
-                : new ServiceException(Reason.UNAVAILABLE, String.valueOf(cause.getMessage()), cause);
+                : new ServiceException(Reason.UNAVAILABLE, ServiceException.describe(cause), cause);
     }
 }

@@ -91,7 +91,8 @@ public final class ControlPlane implements ControlClient, ControlServer, RpcProc
     }
 
     private static ServiceException unreachable(Endpoint node, Throwable failure) {
-        return new ServiceException(Reason.UNAVAILABLE, node + " does not answer: " + failure.getMessage(), failure);
+        return new ServiceException(
+                Reason.UNAVAILABLE, node + " does not answer: " + ServiceException.describe(failure), failure);
     }
 
     @Override
