@@ -30,13 +30,21 @@ class MainTest {
     @EnabledForJreRange(minVersion = 24)
     void creatingAClusterPrintsNoSunMiscUnsafeWarning(@TempDir Path directory) throws Exception {
         String warning = "sun.misc.Unsafe";
-        assertTrue(createCluster(directory.resolve("a"), "--sun-misc-unsafe-memory-access=warn")
+        assertTrue(createCluster(directory.resolve("a"), 0, "--sun-misc-unsafe-memory-access=warn")
                 .contains(warning));
-        String output = createCluster(directory.resolve("b"));
+        String output = createCluster(directory.resolve("b"), 0);
         assertFalse(output.contains(warning), output);
     }
 
-    private static String createCluster(Path data, String... jvmOptions) throws Exception {
+    @Test
+    @EnabledForJreRange(minVersion = 24)
+    void creatingAClusterWithoutSunMiscUnsafeSaysWhatToDo(@TempDir Path directory) throws Exception {
+        String output = createCluster(directory, 1, "--sun-misc-unsafe-memory-access=deny");
+        assertTrue(output.contains("--sun-misc-unsafe-memory-access=allow"), output);
+        assertFalse(output.contains("\tat "), output);
+    }
+
+    private static String createCluster(Path data, int exitCode, String... jvmOptions) throws Exception {
         int port;
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = socket.getLocalPort();
@@ -49,7 +57,7 @@ class MainTest {
         command.addAll(List.of("--cluster-address", "127.0.0.1:" + port));
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-        assertEquals(0, process.waitFor(), output);
+        assertEquals(exitCode, process.waitFor(), output);
         return output;
     }
 }

@@ -73,6 +73,7 @@ public final class ClusterBootstrap {
      */
     @SuppressWarnings("try") // the log store only has to be closed
     public static String create(Path data, String address) throws IOException, InterruptedException {
+        UnsafeAccess.require();
         PeerId self = newMember(address);
         Path next = stage(data);
         CertificateAuthority authority = CertificateAuthority.create();
@@ -110,6 +111,7 @@ public final class ClusterBootstrap {
      * @throws IllegalArgumentException if the invitation or the address is invalid
      */
     public static void join(Path data, String word, @Nullable String address) throws IOException {
+        UnsafeAccess.require();
         Invitation invitation = Invitation.parse(word);
         PeerId chosen = address == null ? null : newMember(address);
         if (address != null) {

@@ -1,7 +1,5 @@
 package io.stave.server.cluster;
 
-import java.util.stream.Stream;
-import io.stave.server.replica.QuotaShares;
 import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -45,6 +43,7 @@ import io.stave.server.cluster.wire.NodeIdentity;
 import io.stave.server.cluster.wire.PeerNetwork;
 import io.stave.server.cluster.wire.PeerServer;
 import io.stave.server.replica.Housekeeping;
+import io.stave.server.replica.QuotaShares;
 import io.stave.server.replica.ReplicatedUpload;
 import io.stave.server.replica.feed.CurrentValueLoader;
 import io.stave.server.service.ChangedKeys;
@@ -74,6 +73,7 @@ import java.util.concurrent.Executors;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -151,6 +151,7 @@ public final class ClusterService implements KeyValueService {
     private static ClusterService open(
             Path data, NodeHost machine, Map<Namespace, Long> quotas, String region, @Nullable Compression compression)
             throws IOException {
+        UnsafeAccess.require();
         Path root = NodeDirectory.of(data);
         NodeFile file = NodeFile.read(root);
         if (file == null) {
@@ -217,7 +218,7 @@ public final class ClusterService implements KeyValueService {
                     router,
                     () -> membership.isMember() && !home.supervisor().isStopped());
             this.backups = new BackupParticipant(root, self.getEndpoint().toString(), shards, control);
-            this.quotaExchange = new QuotaExchange(node.quotas(), control, this::quotaReports);
+            this.quotaExchange = new QuotaExchange(node.quotaShares(), control, this::quotaReports);
             control.serve(QuotaExchange.USAGE, request -> CompletableFuture.completedFuture(quotaExchange.usage()));
             new QuorumRecovery(authority, network, membership, shards, members, control).serve();
             shards.serve(control);
@@ -238,7 +239,8 @@ public final class ClusterService implements KeyValueService {
         housekeeping.repeat("maintaining the home replica", 1, home::tick);
         housekeeping.repeat("maintaining the shards", 1, shards::tick);
         housekeeping.repeat("delivering hand-offs", 1, handOffs::tick);
-        housekeeping.repeat("exchanging quota usage", 1, () -> quotaExchange.tick(isSharded() ? members.responding() : List.of()));
+        housekeeping.repeat(
+                "exchanging quota usage", 1, () -> quotaExchange.tick(isSharded() ? members.responding() : List.of()));
         housekeeping.repeat("deleting the data from before the rejoin", 1, this::deleteOldData);
         housekeeping.repeat("collecting unused chunks", COLLECT_SECONDS, () -> {
             home.collectChunks();
