@@ -8,6 +8,7 @@ import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nam
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static java.util.stream.Collectors.toCollection;
 import static java.util.stream.Collectors.toSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -20,12 +21,16 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.stave.engine.events.JfrEvents;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.WritableFile;
+import java.io.IOException;
 import java.lang.module.ModuleDescriptor;
 import java.lang.module.ModuleDescriptor.Requires;
 import java.lang.module.ModuleFinder;
 import java.net.URISyntaxException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -173,6 +178,52 @@ class ArchitectureTest {
                 LIBRARY.or(CLI).or(SERVER),
                 nameMatching("org\\.agrona(\\..*)?\\.(UnsafeApi|BufferUtil|UnsafeBuffer|Expandable.*"
                         + "|.*ArrayQueue|.*LinkedQueue|.*RingBuffer|MappedResizeableBuffer)"));
+    }
+
+    /**
+     * A virtual thread that blocks in a monitor keeps its carrier before Java 24, so the library uses locks instead.
+     * {@code ProcessLock} needs the only kind of lock that class loaders share, and holds it for a few system calls.
+     */
+    @Test
+    void libraryUsesNoMonitors() throws IOException {
+        Pattern comment = Pattern.compile("//.*|(?s:/\\*.*?\\*/)");
+        Pattern keyword = Pattern.compile("\\bsynchronized\\b");
+        Set<String> users = new TreeSet<>();
+        for (JavaClass type : classes.that(LIBRARY)) {
+            if (type.isTopLevelClass()) {
+                Path source = Path.of("src/main/java", type.getName().replace('.', '/') + ".java");
+                if (keyword.matcher(comment.matcher(Files.readString(source)).replaceAll(""))
+                        .find()) {
+                    users.add(type.getSimpleName());
+                }
+            }
+        }
+        assertEquals(Set.of("ProcessLock"), users);
+        assertEquals(
+                Set.of(), libraryClassesCalling("java\\..*(Thread\\.join|\\.wait|\\.timedWait|\\.timedJoin)\\(.*"));
+    }
+
+    /** Concurrent and synchronized maps call these functions in a monitor. */
+    @Test
+    void onlyReviewedClassesPassFunctionsToSharedMaps() {
+        // Their functions only allocate or count, or go to an unshared map.
+        Set<String> reviewed = Set.of(
+                "KeyLocks", "OpenSnapshot", "RecordLoader", "RetryLocks", "SegmentLoader", "SortedKeys", "SpringCache");
+        Set<String> users = libraryClassesCalling(".*ConcurrentHashMap\\.<init>.*|.*Collections\\.synchronizedMap.*");
+        users.retainAll(libraryClassesCalling("java\\.util\\..*Map\\.(compute|merge).*"));
+        users.removeAll(reviewed);
+        assertEquals(Set.of(), users);
+    }
+
+    /** Returns the names of the top-level classes that contain such a call. */
+    private static Set<String> libraryClassesCalling(String regex) {
+        Pattern target = Pattern.compile(regex);
+        return classes.that(LIBRARY).stream()
+                .filter(type -> type.getCodeUnitCallsFromSelf().stream()
+                        .anyMatch(call ->
+                                target.matcher(call.getTarget().getFullName()).matches()))
+                .map(type -> type.getName().replaceAll(".*\\.|\\$.*", ""))
+                .collect(toCollection(TreeSet::new));
     }
 
     @Test

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class CacheIndex {
     private static final int MIN_SHRINK_SIZE = 1024;
+
+    private final ReentrantLock lock = new ReentrantLock();
 
     /** Least recently used first. */
     private Map<ByteBuffer, Node> byId = new LinkedHashMap<>();
@@ -47,24 +50,36 @@ final class CacheIndex {
     /**
      * Adds a node as the most recently used. Returns the node that it displaces, if an equal key had a different ID.
      */
-    synchronized @Nullable Node add(Node node, @Nullable CacheKey opaqueKey) {
-        remove(byId.get(ByteBuffer.wrap(node.id)));
-        byId.put(ByteBuffer.wrap(node.id), node);
-        bytes += node.bytes;
-        peakSize = Math.max(peakSize, byId.size());
-        if (node.expiry != StoredEntry.NEVER) {
-            byExpiry.add(node);
+    @Nullable
+    Node add(Node node, @Nullable CacheKey opaqueKey) {
+        lock.lock();
+        try {
+            remove(byId.get(ByteBuffer.wrap(node.id)));
+            byId.put(ByteBuffer.wrap(node.id), node);
+            bytes += node.bytes;
+            peakSize = Math.max(peakSize, byId.size());
+            if (node.expiry != StoredEntry.NEVER) {
+                byExpiry.add(node);
+            }
+            return opaqueKey == null ? null : attach(node, opaqueKey);
+        } finally {
+            lock.unlock();
         }
-        return opaqueKey == null ? null : attach(node, opaqueKey);
     }
 
     /**
      * Makes a stored entry findable by its opaque key, without changing its recency. If another entry has an equal key,
      * the older of the two is removed and returned.
      */
-    synchronized @Nullable Node restore(Node node, CacheKey opaqueKey) {
-        Node known = byId.get(ByteBuffer.wrap(node.id));
-        return known == null ? add(node, opaqueKey) : attach(known, opaqueKey);
+    @Nullable
+    Node restore(Node node, CacheKey opaqueKey) {
+        lock.lock();
+        try {
+            Node known = byId.get(ByteBuffer.wrap(node.id));
+            return known == null ? add(node, opaqueKey) : attach(known, opaqueKey);
+        } finally {
+            lock.unlock();
+        }
     }
 
     private @Nullable Node attach(Node node, CacheKey opaqueKey) {
@@ -81,66 +96,114 @@ final class CacheIndex {
         return rival;
     }
 
-    synchronized @Nullable Node find(CacheKey key) {
-        return key.isOpaque() ? byKey.get(key) : byId.get(ByteBuffer.wrap(key.id()));
+    @Nullable
+    Node find(CacheKey key) {
+        lock.lock();
+        try {
+            return key.isOpaque() ? byKey.get(key) : byId.get(ByteBuffer.wrap(key.id()));
+        } finally {
+            lock.unlock();
+        }
     }
 
-    synchronized void markUsed(Node node) {
-        ByteBuffer id = ByteBuffer.wrap(node.id);
-        if (byId.remove(id, node)) {
-            byId.put(id, node);
+    void markUsed(Node node) {
+        lock.lock();
+        try {
+            ByteBuffer id = ByteBuffer.wrap(node.id);
+            if (byId.remove(id, node)) {
+                byId.put(id, node);
+            }
+        } finally {
+            lock.unlock();
         }
     }
 
     /** Does nothing if the node has been replaced. */
-    synchronized void remove(@Nullable Node node) {
-        if (node == null || !byId.remove(ByteBuffer.wrap(node.id), node)) {
-            return;
-        }
-        bytes -= node.bytes;
-        byExpiry.remove(node);
-        if (node.opaqueKey != null) {
-            byKey.remove(node.opaqueKey);
-        }
-        if (peakSize > MIN_SHRINK_SIZE && byId.size() < peakSize / 8) {
-            // Hash tables do not shrink by themselves.
-            byId = new LinkedHashMap<>(byId);
-            byKey = new HashMap<>(byKey);
-            peakSize = byId.size();
-        }
-    }
-
-    synchronized void remove(byte[] id, long version) {
-        Node node = byId.get(ByteBuffer.wrap(id));
-        if (node != null && node.version == version) {
-            remove(node);
+    void remove(@Nullable Node node) {
+        lock.lock();
+        try {
+            if (node == null || !byId.remove(ByteBuffer.wrap(node.id), node)) {
+                return;
+            }
+            bytes -= node.bytes;
+            byExpiry.remove(node);
+            if (node.opaqueKey != null) {
+                byKey.remove(node.opaqueKey);
+            }
+            if (peakSize > MIN_SHRINK_SIZE && byId.size() < peakSize / 8) {
+                // Hash tables do not shrink by themselves.
+                byId = new LinkedHashMap<>(byId);
+                byKey = new HashMap<>(byKey);
+                peakSize = byId.size();
+            }
+        } finally {
+            lock.unlock();
         }
     }
 
-    synchronized @Nullable Node nextToExpire() {
-        return byExpiry.isEmpty() ? null : byExpiry.first();
+    void remove(byte[] id, long version) {
+        lock.lock();
+        try {
+            Node node = byId.get(ByteBuffer.wrap(id));
+            if (node != null && node.version == version) {
+                remove(node);
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @Nullable
+    Node nextToExpire() {
+        lock.lock();
+        try {
+            return byExpiry.isEmpty() ? null : byExpiry.first();
+        } finally {
+            lock.unlock();
+        }
     }
 
     /** Removes and returns the least recently used entry if the total size exceeds the limit. */
-    synchronized @Nullable Node evict(long maxBytes) {
-        Node eldest = bytes > maxBytes ? byId.values().iterator().next() : null;
-        remove(eldest);
-        return eldest;
+    @Nullable
+    Node evict(long maxBytes) {
+        lock.lock();
+        try {
+            Node eldest = bytes > maxBytes ? byId.values().iterator().next() : null;
+            remove(eldest);
+            return eldest;
+        } finally {
+            lock.unlock();
+        }
     }
 
-    synchronized long bytes() {
-        return bytes;
+    long bytes() {
+        lock.lock();
+        try {
+            return bytes;
+        } finally {
+            lock.unlock();
+        }
     }
 
-    synchronized int size() {
-        return byId.size();
+    int size() {
+        lock.lock();
+        try {
+            return byId.size();
+        } finally {
+            lock.unlock();
+        }
     }
 
-    synchronized void clear() {
-        byId = new LinkedHashMap<>();
-        byKey = new HashMap<>();
-        byExpiry.clear();
-        bytes = 0;
-        peakSize = 0;
+    void clear() {
+        lock.lock();
+        try {
+            byId = new LinkedHashMap<>();
+            byKey = new HashMap<>();
+            byExpiry.clear();
+            bytes = 0;
+            peakSize = 0;
+        } finally {
+            lock.unlock();
+        }
     }
 }

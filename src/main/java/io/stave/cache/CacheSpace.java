@@ -25,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +62,7 @@ final class CacheSpace {
     private final CacheKeys keys;
     private final CacheIndex index = new CacheIndex();
     private final Set<ByteBuffer> restoredFamilies = ConcurrentHashMap.newKeySet();
+    private final ReentrantLock restoring = new ReentrantLock();
     private final ReadWriteLock clearing = new ReentrantReadWriteLock();
     private final AtomicInteger generation = new AtomicInteger();
     private final AtomicInteger operations = new AtomicInteger();
@@ -131,22 +133,27 @@ final class CacheSpace {
         return converted;
     }
 
-    private synchronized void restore(byte[] family) {
-        if (restoredFamilies.contains(ByteBuffer.wrap(family))) {
-            return;
-        }
-        forEachId(space.prefix(family), id -> {
-            StoredEntry entry = read(id);
-            if (entry != null) {
-                try {
-                    Node node = new Node(id, entry.version(), entry.length(), entry.expiry());
-                    discard(index.restore(node, keys.restore(entry)));
-                } catch (UnreadableException e) {
-                    discard(entry); // an eviction could never find it
-                }
+    private void restore(byte[] family) {
+        restoring.lock();
+        try {
+            if (restoredFamilies.contains(ByteBuffer.wrap(family))) {
+                return;
             }
-        });
-        restoredFamilies.add(ByteBuffer.wrap(family));
+            forEachId(space.prefix(family), id -> {
+                StoredEntry entry = read(id);
+                if (entry != null) {
+                    try {
+                        Node node = new Node(id, entry.version(), entry.length(), entry.expiry());
+                        discard(index.restore(node, keys.restore(entry)));
+                    } catch (UnreadableException e) {
+                        discard(entry); // an eviction could never find it
+                    }
+                }
+            });
+            restoredFamilies.add(ByteBuffer.wrap(family));
+        } finally {
+            restoring.unlock();
+        }
     }
 
     /** Opens a cursor for {@link #nextKey}. */
@@ -364,15 +371,20 @@ final class CacheSpace {
         });
     }
 
-    /** Synchronized with {@link #restore}, which would otherwise index entries that are being deleted. */
-    synchronized void clear() {
-        clearing.writeLock().lock();
+    /** Excludes {@link #restore}, which would otherwise index entries that are being deleted. */
+    void clear() {
+        restoring.lock();
         try {
-            generation.incrementAndGet();
-            long unused = store.deletePrefix(space.key(new byte[0]), UNSYNCED);
-            index.clear();
+            clearing.writeLock().lock();
+            try {
+                generation.incrementAndGet();
+                long unused = store.deletePrefix(space.key(new byte[0]), UNSYNCED);
+                index.clear();
+            } finally {
+                clearing.writeLock().unlock();
+            }
         } finally {
-            clearing.writeLock().unlock();
+            restoring.unlock();
         }
     }
 

@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeMap;
+import java.util.concurrent.locks.ReentrantLock;
 import javax.cache.Cache;
 import javax.cache.CacheException;
 import javax.cache.CacheManager;
@@ -27,7 +28,9 @@ final class JCacheManager implements CacheManager {
     private final ClassLoader loader;
     private final Properties properties;
 
-    // Guarded by this.
+    private final ReentrantLock lock = new ReentrantLock();
+
+    // Guarded by the lock.
     private final Map<String, JCache<?, ?>> caches = new TreeMap<>();
     private @Nullable Stave store;
     private boolean closed;
@@ -46,26 +49,31 @@ final class JCacheManager implements CacheManager {
     }
 
     @Override
-    public synchronized <K, V, C extends Configuration<K, V>> Cache<K, V> createCache(String name, C configuration) {
-        ensureOpen();
-        Objects.requireNonNull(name, "name");
-        MutableConfiguration<K, V> copy = copy(Objects.requireNonNull(configuration, "configuration"));
-        if (!copy.isStoreByValue()) {
-            throw new UnsupportedOperationException("store-by-reference is not supported");
+    public <K, V, C extends Configuration<K, V>> Cache<K, V> createCache(String name, C configuration) {
+        lock.lock();
+        try {
+            ensureOpen();
+            Objects.requireNonNull(name, "name");
+            MutableConfiguration<K, V> copy = copy(Objects.requireNonNull(configuration, "configuration"));
+            if (!copy.isStoreByValue()) {
+                throw new UnsupportedOperationException("store-by-reference is not supported");
+            }
+            if (caches.containsKey(name)) {
+                throw new CacheException("the cache " + name + " already exists");
+            }
+            CacheOptions options = options(name);
+            options = options.classes(String.join(
+                    ";",
+                    options.classes(),
+                    Serialization.elementType(copy.getKeyType()).getName(),
+                    Serialization.elementType(copy.getValueType()).getName()));
+            JCache<K, V> cache =
+                    new JCache<>(this, name, copy, new CacheSpace(store(), name, options, loader, true), options);
+            caches.put(name, cache);
+            return cache;
+        } finally {
+            lock.unlock();
         }
-        if (caches.containsKey(name)) {
-            throw new CacheException("the cache " + name + " already exists");
-        }
-        CacheOptions options = options(name);
-        options = options.classes(String.join(
-                ";",
-                options.classes(),
-                Serialization.elementType(copy.getKeyType()).getName(),
-                Serialization.elementType(copy.getValueType()).getName()));
-        JCache<K, V> cache =
-                new JCache<>(this, name, copy, new CacheSpace(store(), name, options, loader, true), options);
-        caches.put(name, cache);
-        return cache;
     }
 
     private Stave store() {
@@ -122,70 +130,106 @@ final class JCacheManager implements CacheManager {
 
     @Override
     @SuppressWarnings("unchecked")
-    public synchronized <K, V> @Nullable Cache<K, V> getCache(String name, Class<K> keyType, Class<V> valueType) {
-        Objects.requireNonNull(keyType, "keyType");
-        Objects.requireNonNull(valueType, "valueType");
-        JCache<K, V> cache = (JCache<K, V>) getCache(name);
-        if (cache != null) {
-            Configuration<K, V> types = cache.configuration;
-            if (!types.getKeyType().equals(keyType) || !types.getValueType().equals(valueType)) {
-                throw new ClassCastException("the cache " + name + " has keys of " + types.getKeyType()
-                        + " and values of " + types.getValueType());
+    public <K, V> @Nullable Cache<K, V> getCache(String name, Class<K> keyType, Class<V> valueType) {
+        lock.lock();
+        try {
+            Objects.requireNonNull(keyType, "keyType");
+            Objects.requireNonNull(valueType, "valueType");
+            JCache<K, V> cache = (JCache<K, V>) getCache(name);
+            if (cache != null) {
+                Configuration<K, V> types = cache.configuration;
+                if (!types.getKeyType().equals(keyType) || !types.getValueType().equals(valueType)) {
+                    throw new ClassCastException("the cache " + name + " has keys of " + types.getKeyType()
+                            + " and values of " + types.getValueType());
+                }
             }
+            return cache;
+        } finally {
+            lock.unlock();
         }
-        return cache;
     }
 
     @Override
     @SuppressWarnings("unchecked")
-    public synchronized <K, V> @Nullable Cache<K, V> getCache(String name) {
-        ensureOpen();
-        return (Cache<K, V>) caches.get(Objects.requireNonNull(name, "name"));
-    }
-
-    @Override
-    public synchronized Iterable<String> getCacheNames() {
-        ensureOpen();
-        return List.copyOf(caches.keySet());
-    }
-
-    @Override
-    public synchronized void destroyCache(String name) {
-        ensureOpen();
-        JCache<?, ?> cache = caches.get(Objects.requireNonNull(name, "name"));
-        if (cache != null) {
-            cache.clear();
-            cache.close();
-        } else {
-            CacheSpace.destroy(store(), name); // a closed cache or an earlier run may have left entries
-        }
-    }
-
-    synchronized void closed(JCache<?, ?> cache) {
-        boolean unused = caches.remove(cache.getName(), cache);
-    }
-
-    @Override
-    public synchronized void enableManagement(String name, boolean enabled) {
-        ensureOpen();
-        JCache<?, ?> cache = caches.get(Objects.requireNonNull(name, "name"));
-        if (cache != null) {
-            cache.enableManagement(enabled);
+    public <K, V> @Nullable Cache<K, V> getCache(String name) {
+        lock.lock();
+        try {
+            ensureOpen();
+            return (Cache<K, V>) caches.get(Objects.requireNonNull(name, "name"));
+        } finally {
+            lock.unlock();
         }
     }
 
     @Override
-    public synchronized void enableStatistics(String name, boolean enabled) {
-        ensureOpen();
-        JCache<?, ?> cache = caches.get(Objects.requireNonNull(name, "name"));
-        if (cache != null) {
-            cache.enableStatistics(enabled);
+    public Iterable<String> getCacheNames() {
+        lock.lock();
+        try {
+            ensureOpen();
+            return List.copyOf(caches.keySet());
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @Override
+    public void destroyCache(String name) {
+        lock.lock();
+        try {
+            ensureOpen();
+            JCache<?, ?> cache = caches.get(Objects.requireNonNull(name, "name"));
+            if (cache != null) {
+                cache.clear();
+                cache.close();
+            } else {
+                CacheSpace.destroy(store(), name); // a closed cache or an earlier run may have left entries
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    void closed(JCache<?, ?> cache) {
+        lock.lock();
+        try {
+            boolean unused = caches.remove(cache.getName(), cache);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @Override
+    public void enableManagement(String name, boolean enabled) {
+        lock.lock();
+        try {
+            ensureOpen();
+            JCache<?, ?> cache = caches.get(Objects.requireNonNull(name, "name"));
+            if (cache != null) {
+                cache.enableManagement(enabled);
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @Override
+    public void enableStatistics(String name, boolean enabled) {
+        lock.lock();
+        try {
+            ensureOpen();
+            JCache<?, ?> cache = caches.get(Objects.requireNonNull(name, "name"));
+            if (cache != null) {
+                cache.enableStatistics(enabled);
+            }
+        } finally {
+            lock.unlock();
         }
     }
 
     @Override
     public void close() {
-        synchronized (this) {
+        lock.lock();
+        try {
             if (closed) {
                 return;
             }
@@ -194,13 +238,20 @@ final class JCacheManager implements CacheManager {
             if (store != null) {
                 store.close();
             }
+        } finally {
+            lock.unlock();
         }
         provider.closed(this);
     }
 
     @Override
-    public synchronized boolean isClosed() {
-        return closed;
+    public boolean isClosed() {
+        lock.lock();
+        try {
+            return closed;
+        } finally {
+            lock.unlock();
+        }
     }
 
     @Override

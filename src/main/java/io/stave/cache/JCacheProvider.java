@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.locks.ReentrantLock;
 import javax.cache.CacheManager;
 import javax.cache.configuration.OptionalFeature;
 import javax.cache.spi.CachingProvider;
@@ -46,6 +47,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JCacheProvider implements CachingProvider {
     private final Map<Name, JCacheManager> managers = new HashMap<>();
+    private final ReentrantLock lock = new ReentrantLock();
 
     private record Name(URI uri, ClassLoader loader) {}
 
@@ -53,13 +55,18 @@ public final class JCacheProvider implements CachingProvider {
     public JCacheProvider() {}
 
     @Override
-    public synchronized CacheManager getCacheManager(
+    public CacheManager getCacheManager(
             @Nullable URI uri, @Nullable ClassLoader loader, @Nullable Properties properties) {
-        Name name = name(uri, loader);
-        return managers.computeIfAbsent(
-                name,
-                absent -> new JCacheManager(
-                        this, name.uri, name.loader, properties == null ? getDefaultProperties() : properties));
+        lock.lock();
+        try {
+            Name name = name(uri, loader);
+            return managers.computeIfAbsent(
+                    name,
+                    absent -> new JCacheManager(
+                            this, name.uri, name.loader, properties == null ? getDefaultProperties() : properties));
+        } finally {
+            lock.unlock();
+        }
     }
 
     private Name name(@Nullable URI uri, @Nullable ClassLoader loader) {
@@ -111,12 +118,22 @@ public final class JCacheProvider implements CachingProvider {
                 .forEach(JCacheManager::close);
     }
 
-    private synchronized List<JCacheManager> all() {
-        return List.copyOf(managers.values());
+    private List<JCacheManager> all() {
+        lock.lock();
+        try {
+            return List.copyOf(managers.values());
+        } finally {
+            lock.unlock();
+        }
     }
 
-    synchronized void closed(JCacheManager manager) {
-        boolean unused = managers.values().remove(manager);
+    void closed(JCacheManager manager) {
+        lock.lock();
+        try {
+            boolean unused = managers.values().remove(manager);
+        } finally {
+            lock.unlock();
+        }
     }
 
     @Override

@@ -9,6 +9,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
@@ -40,6 +42,7 @@ public final class SpringCacheManager implements CacheManager {
     private final CacheOptions defaults;
     private final Map<String, CacheOptions> options = new ConcurrentHashMap<>();
     private final Map<String, SpringCache> caches = new ConcurrentHashMap<>();
+    private final Map<String, Lock> opening = new ConcurrentHashMap<>();
     private final List<Consumer<String>> listeners = new CopyOnWriteArrayList<>();
 
     /**
@@ -73,11 +76,27 @@ public final class SpringCacheManager implements CacheManager {
     public Cache getCache(String name) {
         SpringCache cache = caches.get(name);
         if (cache == null) {
-            cache = caches.computeIfAbsent(
-                    name, absent -> new SpringCache(store, absent, options.getOrDefault(absent, defaults)));
+            cache = open(name);
             listeners.forEach(listener -> listener.accept(name));
         }
         return cache;
+    }
+
+    /** Opening writes to the store, so it must not run in {@code computeIfAbsent}, which holds a monitor. */
+    private SpringCache open(String name) {
+        Lock fresh = new ReentrantLock();
+        Lock lock = Objects.requireNonNullElse(opening.putIfAbsent(name, fresh), fresh);
+        lock.lock();
+        try {
+            SpringCache cache = caches.get(name);
+            if (cache == null) {
+                cache = new SpringCache(store, name, options.getOrDefault(name, defaults));
+                caches.put(name, cache);
+            }
+            return cache;
+        } finally {
+            lock.unlock();
+        }
     }
 
     /**

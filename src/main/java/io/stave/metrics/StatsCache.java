@@ -3,6 +3,7 @@ package io.stave.metrics;
 import io.stave.Stats;
 import io.stave.StoreHealth;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,7 @@ final class StatsCache {
     private final Supplier<@Nullable Stats> stats;
     private final @Nullable Supplier<StoreHealth> health;
     private final LongSupplier nanos;
+    private final ReentrantLock lock = new ReentrantLock();
     private volatile @Nullable StatsSample latest;
 
     /**
@@ -52,17 +54,22 @@ final class StatsCache {
         return nanos.getAsLong() - taken.nanos < MAX_AGE_NANOS;
     }
 
-    private synchronized StatsSample refresh() {
-        StatsSample before = latest;
-        if (before != null && isFresh(before)) {
-            return before;
+    private StatsSample refresh() {
+        lock.lock();
+        try {
+            StatsSample before = latest;
+            if (before != null && isFresh(before)) {
+                return before;
+            }
+            StoreHealth state = health == null ? null : health.get();
+            Stats now = stats.get();
+            StatsSample taken = now != null
+                    ? new StatsSample(now, state, true, nanos.getAsLong())
+                    : new StatsSample(before == null ? null : before.stats, state, false, nanos.getAsLong());
+            latest = taken;
+            return taken;
+        } finally {
+            lock.unlock();
         }
-        StoreHealth state = health == null ? null : health.get();
-        Stats now = stats.get();
-        StatsSample taken = now != null
-                ? new StatsSample(now, state, true, nanos.getAsLong())
-                : new StatsSample(before == null ? null : before.stats, state, false, nanos.getAsLong());
-        latest = taken;
-        return taken;
     }
 }

@@ -19,6 +19,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -52,7 +53,7 @@ import org.jspecify.annotations.Nullable;
 public final class StaveMetrics implements MeterBinder, AutoCloseable {
 
     /** Serializes registration and removal across instances, which may use the same meter names in one registry. */
-    private static final Object REGISTRATION_LOCK = new Object();
+    private static final ReentrantLock REGISTRATION_LOCK = new ReentrantLock();
 
     private final StatsCache statsCache;
     private final boolean writable;
@@ -133,7 +134,8 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
      */
     @Override
     public void bindTo(MeterRegistry registry) {
-        synchronized (REGISTRATION_LOCK) {
+        REGISTRATION_LOCK.lock();
+        try {
             MeterList list = new MeterList(registry, statsCache, tags);
             space(list);
             memory(list);
@@ -145,15 +147,20 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
                 health(list);
             }
             registered.add(new Registered(registry, list.meters()));
+        } finally {
+            REGISTRATION_LOCK.unlock();
         }
     }
 
     /** Removes the meters from all registries. Does not close the store. */
     @Override
     public void close() {
-        synchronized (REGISTRATION_LOCK) {
+        REGISTRATION_LOCK.lock();
+        try {
             registered.forEach(Registered::remove);
             registered.clear();
+        } finally {
+            REGISTRATION_LOCK.unlock();
         }
     }
 

@@ -11,6 +11,7 @@ import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.blob.UploadJournal;
 import io.stave.engine.format.blob.UploadJournal.Chunk;
 import io.stave.engine.format.blob.UploadJournal.State;
+import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collections;
@@ -32,7 +33,9 @@ final class ResumableUpload implements BlobUpload, Blobs.OpenBlob {
     private final BlobOutput output;
     private final UploadJournal journal;
 
-    // All guarded by this.
+    private final Mutex mutex = new Mutex();
+
+    // All guarded by the mutex.
     private final TreeMap<Integer, Chunk> chunks;
 
     /** The chunks that may have a journal entry, including those whose entry failed to be written or removed. */
@@ -74,41 +77,51 @@ final class ResumableUpload implements BlobUpload, Blobs.OpenBlob {
     }
 
     @Override
-    public synchronized SortedSet<Integer> chunks() {
-        ensureActive();
-        return Collections.unmodifiableSortedSet(new TreeSet<>(chunks.keySet()));
+    public SortedSet<Integer> chunks() {
+        mutex.lock();
+        try {
+            ensureActive();
+            return Collections.unmodifiableSortedSet(new TreeSet<>(chunks.keySet()));
+        } finally {
+            mutex.unlock();
+        }
     }
 
     @Override
-    public synchronized void write(int index, ByteBuffer chunk) {
-        ensureActive();
-        if (!chunk.hasRemaining() || chunk.remaining() > chunkLength) {
-            throw new IllegalArgumentException(
-                    "chunk must be 1 to " + chunkLength + " bytes, got " + chunk.remaining());
-        }
-        if (index < 0 || index > BlobReference.MAX_CHUNKS - 1) {
-            throw new IllegalArgumentException(
-                    "chunk index must be 0 to " + (BlobReference.MAX_CHUNKS - 1) + ", got " + index);
-        }
+    public void write(int index, ByteBuffer chunk) {
+        mutex.lock();
         try {
-            ByteBuffer bytes = BlobOutput.onHeap(chunk);
-            Chunk arriving = new Chunk(chunk.remaining(), output.checksum(index, bytes));
-            if (arriving.equals(chunks.get(index)) && output.holds(index, bytes)) {
-                return;
+            ensureActive();
+            if (!chunk.hasRemaining() || chunk.remaining() > chunkLength) {
+                throw new IllegalArgumentException(
+                        "chunk must be 1 to " + chunkLength + " bytes, got " + chunk.remaining());
             }
-            blobs.admit(chunk.remaining());
-            chunks.remove(index);
-            if (entered.contains(index)) {
-                journal.invalidate(index);
-                entered.remove(index);
+            if (index < 0 || index > BlobReference.MAX_CHUNKS - 1) {
+                throw new IllegalArgumentException(
+                        "chunk index must be 0 to " + (BlobReference.MAX_CHUNKS - 1) + ", got " + index);
             }
-            int unused = output.write(index, bytes);
-            output.force();
-            entered.add(index);
-            journal.recordChunk(index, arriving);
-            chunks.put(index, arriving);
-        } catch (IOException e) {
-            throw blobs.failed("writing chunk " + index + " of the upload " + id, e);
+            try {
+                ByteBuffer bytes = BlobOutput.onHeap(chunk);
+                Chunk arriving = new Chunk(chunk.remaining(), output.checksum(index, bytes));
+                if (arriving.equals(chunks.get(index)) && output.holds(index, bytes)) {
+                    return;
+                }
+                blobs.admit(chunk.remaining());
+                chunks.remove(index);
+                if (entered.contains(index)) {
+                    journal.invalidate(index);
+                    entered.remove(index);
+                }
+                int unused = output.write(index, bytes);
+                output.force();
+                entered.add(index);
+                journal.recordChunk(index, arriving);
+                chunks.put(index, arriving);
+            } catch (IOException e) {
+                throw blobs.failed("writing chunk " + index + " of the upload " + id, e);
+            }
+        } finally {
+            mutex.unlock();
         }
     }
 
@@ -122,23 +135,28 @@ final class ResumableUpload implements BlobUpload, Blobs.OpenBlob {
         return commit(Condition.version(expectedVersion), writeOptions);
     }
 
-    private synchronized long commit(Condition condition, WriteOptions writeOptions) {
-        ensureActive();
-        long length = checkedLength();
+    private long commit(Condition condition, WriteOptions writeOptions) {
+        mutex.lock();
         try {
-            blobs.admit(0);
-            long version = commit.refer(blobs.target(key, writeOptions), output.finish(length), condition);
-            if (version != 0) {
-                uploads.ending(this);
-                closeFiles();
-                uploads.finished(this);
+            ensureActive();
+            long length = checkedLength();
+            try {
+                blobs.admit(0);
+                long version = commit.refer(blobs.target(key, writeOptions), output.finish(length), condition);
+                if (version != 0) {
+                    uploads.ending(this);
+                    closeFiles();
+                    uploads.finished(this);
+                }
+                return version;
+            } catch (StoreFailedException e) {
+                uncertain = true;
+                throw e;
+            } catch (IOException e) {
+                throw blobs.failed("completing the upload " + id, e);
             }
-            return version;
-        } catch (StoreFailedException e) {
-            uncertain = true;
-            throw e;
-        } catch (IOException e) {
-            throw blobs.failed("completing the upload " + id, e);
+        } finally {
+            mutex.unlock();
         }
     }
 
@@ -160,21 +178,31 @@ final class ResumableUpload implements BlobUpload, Blobs.OpenBlob {
     }
 
     @Override
-    public synchronized void abort() {
-        if (uncertain) {
-            close();
-        } else if (!ended) {
-            uploads.ending(this);
-            closeFiles();
-            blobs.delete(id);
-            uploads.finished(this);
+    public void abort() {
+        mutex.lock();
+        try {
+            if (uncertain) {
+                close();
+            } else if (!ended) {
+                uploads.ending(this);
+                closeFiles();
+                blobs.delete(id);
+                uploads.finished(this);
+            }
+        } finally {
+            mutex.unlock();
         }
     }
 
     @Override
-    public synchronized void close() {
-        if (!ended) {
-            closeFiles();
+    public void close() {
+        mutex.lock();
+        try {
+            if (!ended) {
+                closeFiles();
+            }
+        } finally {
+            mutex.unlock();
         }
     }
 
@@ -186,9 +214,14 @@ final class ResumableUpload implements BlobUpload, Blobs.OpenBlob {
     }
 
     @Override
-    public synchronized void leave() {
-        left = true;
-        close();
+    public void leave() {
+        mutex.lock();
+        try {
+            left = true;
+            close();
+        } finally {
+            mutex.unlock();
+        }
     }
 
     private void ensureActive() {

@@ -5,6 +5,7 @@ import io.stave.StoreClosedException;
 import io.stave.engine.blob.BlobCommit.Condition;
 import io.stave.engine.format.blob.BlobOutput;
 import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -26,7 +27,9 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
     private final BlobTarget target;
     private final int chunkLength;
 
-    // All guarded by this.
+    private final Mutex mutex = new Mutex();
+
+    // All guarded by the mutex.
     private ByteBuffer buffer;
     private @Nullable BlobOutput output;
     private int chunks;
@@ -48,38 +51,48 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
     }
 
     @Override
-    public synchronized BlobWriter expect(long newLength) {
-        ensureActive();
-        if (newLength < length) {
-            throw new IllegalArgumentException(
-                    "expected length is " + newLength + " bytes, but " + length + " were already written");
-        }
+    public BlobWriter expect(long newLength) {
+        mutex.lock();
         try {
-            blobs.admit(newLength - length);
-        } catch (IOException e) {
-            throw blobs.failed("checking free space for a blob", e);
+            ensureActive();
+            if (newLength < length) {
+                throw new IllegalArgumentException(
+                        "expected length is " + newLength + " bytes, but " + length + " were already written");
+            }
+            try {
+                blobs.admit(newLength - length);
+            } catch (IOException e) {
+                throw blobs.failed("checking free space for a blob", e);
+            }
+            expected = newLength;
+            return this;
+        } finally {
+            mutex.unlock();
         }
-        expected = newLength;
-        return this;
     }
 
     @Override
-    public synchronized int write(ByteBuffer source) {
-        ensureActive();
-        int count = source.remaining();
-        incomplete = true;
-        while (source.hasRemaining()) {
-            if (!buffer.hasRemaining()) {
-                makeRoom();
+    public int write(ByteBuffer source) {
+        mutex.lock();
+        try {
+            ensureActive();
+            int count = source.remaining();
+            incomplete = true;
+            while (source.hasRemaining()) {
+                if (!buffer.hasRemaining()) {
+                    makeRoom();
+                }
+                int more = Math.min(source.remaining(), buffer.remaining());
+                buffer.put(buffer.position(), source, source.position(), more);
+                buffer.position(buffer.position() + more);
+                source.position(source.position() + more);
+                length += more;
             }
-            int more = Math.min(source.remaining(), buffer.remaining());
-            buffer.put(buffer.position(), source, source.position(), more);
-            buffer.position(buffer.position() + more);
-            source.position(source.position() + more);
-            length += more;
+            incomplete = false;
+            return count;
+        } finally {
+            mutex.unlock();
         }
-        incomplete = false;
-        return count;
     }
 
     /**
@@ -142,9 +155,14 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
     }
 
     @Override
-    public synchronized long length() {
-        ensureActive();
-        return length;
+    public long length() {
+        mutex.lock();
+        try {
+            ensureActive();
+            return length;
+        } finally {
+            mutex.unlock();
+        }
     }
 
     @Override
@@ -157,23 +175,28 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
         return commit(Condition.version(expectedVersion));
     }
 
-    private synchronized long commit(Condition condition) {
-        ensureActive();
-        if (expected != UNKNOWN && expected != length) {
-            throw new IllegalStateException(
-                    expected + " bytes were expected, but " + length + " were written; write the rest or abort");
-        }
-        if (output == null && !blobs.isBlobLength(length)) {
-            long version = commit.put(target, buffer.duplicate().flip(), condition);
+    private long commit(Condition condition) {
+        mutex.lock();
+        try {
+            ensureActive();
+            if (expected != UNKNOWN && expected != length) {
+                throw new IllegalStateException(
+                        expected + " bytes were expected, but " + length + " were written; write the rest or abort");
+            }
+            if (output == null && !blobs.isBlobLength(length)) {
+                long version = commit.put(target, buffer.duplicate().flip(), condition);
+                end();
+                return version;
+            }
+            writeChunks(1);
+            BlobReference blob = finish();
+            // Blobs.commit owns the file from here on.
+            output = null;
             end();
-            return version;
+            return blobs.commit(target, blob, condition);
+        } finally {
+            mutex.unlock();
         }
-        writeChunks(1);
-        BlobReference blob = finish();
-        // Blobs.commit owns the file from here on.
-        output = null;
-        end();
-        return blobs.commit(target, blob, condition);
     }
 
     private BlobReference finish() {
@@ -189,14 +212,19 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
     }
 
     @Override
-    public synchronized void abort() {
-        BlobOutput started = output;
-        if (started != null) {
-            output = null;
-            blobs.close(started);
-            blobs.delete(started.id());
+    public void abort() {
+        mutex.lock();
+        try {
+            BlobOutput started = output;
+            if (started != null) {
+                output = null;
+                blobs.close(started);
+                blobs.delete(started.id());
+            }
+            end();
+        } finally {
+            mutex.unlock();
         }
-        end();
     }
 
     private void end() {
@@ -211,14 +239,24 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
     }
 
     @Override
-    public synchronized boolean isOpen() {
-        return !ended;
+    public boolean isOpen() {
+        mutex.lock();
+        try {
+            return !ended;
+        } finally {
+            mutex.unlock();
+        }
     }
 
     @Override
-    public synchronized void leave() {
-        left = true;
-        abort();
+    public void leave() {
+        mutex.lock();
+        try {
+            left = true;
+            abort();
+        } finally {
+            mutex.unlock();
+        }
     }
 
     private void ensureActive() {

@@ -12,6 +12,7 @@ import io.stave.engine.format.blob.BlobOutput;
 import io.stave.engine.format.blob.UploadJournal;
 import io.stave.engine.format.blob.UploadJournal.State;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Instant;
@@ -39,6 +40,8 @@ final class Uploads {
     /** Finished uploads. Added before they leave {@link #open}, and removed once their journal is deleted. */
     private final Set<Long> over = ConcurrentHashMap.newKeySet();
 
+    private final Mutex mutex = new Mutex();
+
     Uploads(Blobs blobs, StoreDirectory directory, BlobCommit commit, Options options) {
         this.blobs = blobs;
         this.directory = directory;
@@ -48,26 +51,31 @@ final class Uploads {
     }
 
     /** Starts an upload, which is durable when this returns. */
-    synchronized BlobUpload begin(KeyBytes key) {
-        deleteOld();
-        BlobOutput output = blobs.create(0);
-        long id = output.id();
-        byte[] itsKey = key.array();
-        long createdAt = options.clock().millis();
+    BlobUpload begin(KeyBytes key) {
+        mutex.lock();
         try {
-            // Sync before creating the journal, so that every resumable upload has a header.
-            output.force();
-            UploadJournal journal =
-                    UploadJournal.create(directory, blobs.storeId(), id, itsKey, createdAt, output.chunkLength());
-            ResumableUpload upload =
-                    opened(new State(id, itsKey, createdAt, output.chunkLength(), Map.of(), 0), output, journal);
-            forceNames(upload);
-            return upload;
-        } catch (IOException e) {
-            CloseHelper.quietClose(output);
-            boolean unused = blobs.delete(BlobNames.upload(id));
-            blobs.delete(id);
-            throw blobs.failed("beginning an upload", e);
+            deleteOld();
+            BlobOutput output = blobs.create(0);
+            long id = output.id();
+            byte[] itsKey = key.array();
+            long createdAt = options.clock().millis();
+            try {
+                // Sync before creating the journal, so that every resumable upload has a header.
+                output.force();
+                UploadJournal journal =
+                        UploadJournal.create(directory, blobs.storeId(), id, itsKey, createdAt, output.chunkLength());
+                ResumableUpload upload =
+                        opened(new State(id, itsKey, createdAt, output.chunkLength(), Map.of(), 0), output, journal);
+                forceNames(upload);
+                return upload;
+            } catch (IOException e) {
+                CloseHelper.quietClose(output);
+                boolean unused = blobs.delete(BlobNames.upload(id));
+                blobs.delete(id);
+                throw blobs.failed("beginning an upload", e);
+            }
+        } finally {
+            mutex.unlock();
         }
     }
 
@@ -80,26 +88,31 @@ final class Uploads {
         }
     }
 
-    synchronized BlobUpload resume(long id) {
-        if (open.containsKey(id)) {
-            throw new IllegalStateException("the upload " + id + " is open already");
-        }
-        if (over.contains(id)) {
-            throw new IllegalArgumentException("there is no upload " + id + " any more");
-        }
-        BlobOutput output = null;
+    BlobUpload resume(long id) {
+        mutex.lock();
         try {
-            State state = UploadJournal.read(directory, id);
-            BlobOutput reopened = BlobOutput.reopen(directory, blobs.storeId(), id, state.chunkLength());
-            output = reopened;
-            state.chunks().forEach((index, chunk) -> reopened.restoreChecksum(index, chunk.checksum()));
-            return opened(state, reopened, UploadJournal.reopen(directory, blobs.storeId(), state));
-        } catch (NoSuchFileException e) {
-            CloseHelper.quietClose(output);
-            throw new IllegalArgumentException("there is no upload " + id, e);
-        } catch (IOException e) {
-            CloseHelper.quietClose(output);
-            throw blobs.failed("resuming the upload " + id, e);
+            if (open.containsKey(id)) {
+                throw new IllegalStateException("the upload " + id + " is open already");
+            }
+            if (over.contains(id)) {
+                throw new IllegalArgumentException("there is no upload " + id + " any more");
+            }
+            BlobOutput output = null;
+            try {
+                State state = UploadJournal.read(directory, id);
+                BlobOutput reopened = BlobOutput.reopen(directory, blobs.storeId(), id, state.chunkLength());
+                output = reopened;
+                state.chunks().forEach((index, chunk) -> reopened.restoreChecksum(index, chunk.checksum()));
+                return opened(state, reopened, UploadJournal.reopen(directory, blobs.storeId(), state));
+            } catch (NoSuchFileException e) {
+                CloseHelper.quietClose(output);
+                throw new IllegalArgumentException("there is no upload " + id, e);
+            } catch (IOException e) {
+                CloseHelper.quietClose(output);
+                throw blobs.failed("resuming the upload " + id, e);
+            }
+        } finally {
+            mutex.unlock();
         }
     }
 

@@ -1,6 +1,7 @@
 package io.stave.engine.common;
 
 import io.stave.Distribution;
+import io.stave.engine.lock.Mutex;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -12,6 +13,7 @@ public final class Histogram {
 
     private final AtomicLongArray counts = new AtomicLongArray(Buckets.COUNT);
     private final LongAdder sum = new LongAdder();
+    private final Mutex mutex = new Mutex();
 
     /** The latest result, which an idle store asks for every second. */
     private Distribution latest = Distribution.NONE;
@@ -26,12 +28,17 @@ public final class Histogram {
         }
     }
 
-    public synchronized Distribution distribution() {
-        if (changed) {
-            changed = false;
-            latest = compute();
+    public Distribution distribution() {
+        mutex.lock();
+        try {
+            if (changed) {
+                changed = false;
+                latest = compute();
+            }
+            return latest;
+        } finally {
+            mutex.unlock();
         }
-        return latest;
     }
 
     private Distribution compute() {

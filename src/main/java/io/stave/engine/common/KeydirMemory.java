@@ -3,6 +3,7 @@ package io.stave.engine.common;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.TableMemory;
+import io.stave.engine.lock.Mutex;
 import java.nio.ByteBuffer;
 import java.util.IdentityHashMap;
 import java.util.Map;
@@ -14,7 +15,9 @@ public final class KeydirMemory implements TableMemory {
     private final StoreDirectory directory;
     private final Consumer<Runnable> retire;
 
-    // The deallocator of each table. Guarded by this.
+    private final Mutex mutex = new Mutex();
+
+    // The deallocator of each table. Guarded by the mutex.
     @SuppressWarnings("IdentityHashMapUsage") // buffers are keyed by identity, not content
     private final Map<ByteBuffer, Runnable> tables = new IdentityHashMap<>();
 
@@ -23,13 +26,16 @@ public final class KeydirMemory implements TableMemory {
         this.retire = retire;
     }
 
-    /** Not synchronized, so that threads loading a keydir can fault in its pages in parallel. */
+    /** Allocates without the mutex, so that threads loading a keydir can fault in its pages in parallel. */
     @Override
     public ByteBuffer allocate(int bytes) {
         Mapping mapping = directory.allocate(bytes);
         ByteBuffer table = mapping.buffer();
-        synchronized (this) {
+        mutex.lock();
+        try {
             tables.put(table, mapping::release);
+        } finally {
+            mutex.unlock();
         }
         return table;
     }
@@ -37,8 +43,11 @@ public final class KeydirMemory implements TableMemory {
     @Override
     public void retire(ByteBuffer table) {
         Runnable free;
-        synchronized (this) {
+        mutex.lock();
+        try {
             free = tables.remove(table);
+        } finally {
+            mutex.unlock();
         }
         if (free != null) {
             retire.accept(free);
@@ -46,8 +55,13 @@ public final class KeydirMemory implements TableMemory {
     }
 
     /** Frees all tables. The keydir must not be used afterwards. */
-    public synchronized void close() {
-        tables.values().forEach(Runnable::run);
-        tables.clear();
+    public void close() {
+        mutex.lock();
+        try {
+            tables.values().forEach(Runnable::run);
+            tables.clear();
+        } finally {
+            mutex.unlock();
+        }
     }
 }

@@ -2,13 +2,16 @@ package io.stave.engine.common;
 
 import io.stave.RecoveryProgress;
 import io.stave.RecoveryProgress.Phase;
+import io.stave.engine.lock.Mutex;
 
 /** Aggregates recovery progress from several threads, and serializes the calls to the progress callback. */
 public final class ProgressMeter {
 
     private final RecoveryProgress listener;
 
-    // Guarded by this.
+    private final Mutex mutex = new Mutex();
+
+    // Guarded by the mutex.
     private Phase phase = Phase.INSPECT;
     private long done;
     private long total;
@@ -18,23 +21,38 @@ public final class ProgressMeter {
     }
 
     /** Starts a phase that will process {@code bytes} bytes. */
-    public synchronized void begin(Phase next, long bytes) {
-        phase = next;
-        done = 0;
-        total = bytes;
-        listener.progress(phase, done, total);
+    public void begin(Phase next, long bytes) {
+        mutex.lock();
+        try {
+            phase = next;
+            done = 0;
+            total = bytes;
+            listener.progress(phase, done, total);
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Records that another {@code bytes} bytes were processed. */
-    public synchronized void advance(long bytes) {
-        done = Math.min(total, done + bytes);
-        listener.progress(phase, done, total);
+    public void advance(long bytes) {
+        mutex.lock();
+        try {
+            done = Math.min(total, done + bytes);
+            listener.progress(phase, done, total);
+        } finally {
+            mutex.unlock();
+        }
     }
 
-    public synchronized void end() {
-        if (done < total || total == 0) {
-            done = total;
-            listener.progress(phase, done, total);
+    public void end() {
+        mutex.lock();
+        try {
+            if (done < total || total == 0) {
+                done = total;
+                listener.progress(phase, done, total);
+            }
+        } finally {
+            mutex.unlock();
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.stave.engine.common;
 
+import io.stave.engine.lock.Mutex;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -68,7 +69,9 @@ public final class RecoverableErrors {
     private final @Nullable StoreLog logger;
     private final NanoClock clock;
 
-    // Guarded by this.
+    private final Mutex mutex = new Mutex();
+
+    // Guarded by the mutex.
     private final Map<Work, Failing> failing = new EnumMap<>(Work.class);
     private final Map<Work, Long> logged = new EnumMap<>(Work.class);
 
@@ -83,23 +86,28 @@ public final class RecoverableErrors {
     }
 
     /** Records that work has failed, was rolled back, and will be retried. */
-    public synchronized void failed(Work work, Throwable cause) {
-        String reason = cause.toString();
-        String message = work.begins + ": " + reason + (reason.endsWith(".") ? " " : ". ") + work.advice + ".";
-        long now = clock.nanos();
-        Failing before = failing.get(work);
-        Long last = logged.get(work);
-        boolean shouldLog = before == null && (last == null || now - last >= QUIET_NANOS);
-        if (shouldLog) {
-            logged.put(work, now);
-        }
-        failing.put(work, new Failing(message, now, shouldLog || (before != null && before.logged)));
-        any = true;
-        if (logger != null) {
+    public void failed(Work work, Throwable cause) {
+        mutex.lock();
+        try {
+            String reason = cause.toString();
+            String message = work.begins + ": " + reason + (reason.endsWith(".") ? " " : ". ") + work.advice + ".";
+            long now = clock.nanos();
+            Failing before = failing.get(work);
+            Long last = logged.get(work);
+            boolean shouldLog = before == null && (last == null || now - last >= QUIET_NANOS);
             if (shouldLog) {
-                logger.warn(message, null);
+                logged.put(work, now);
             }
-            logger.debug(work.begins, cause);
+            failing.put(work, new Failing(message, now, shouldLog || (before != null && before.logged)));
+            any = true;
+            if (logger != null) {
+                if (shouldLog) {
+                    logger.warn(message, null);
+                }
+                logger.debug(work.begins, cause);
+            }
+        } finally {
+            mutex.unlock();
         }
     }
 
@@ -109,24 +117,39 @@ public final class RecoverableErrors {
         }
     }
 
-    private synchronized void ended(Work work) {
-        Failing before = failing.remove(work);
-        any = !failing.isEmpty();
-        if (logger != null && before != null && before.logged) {
-            logger.info(work.ends + ".");
+    private void ended(Work work) {
+        mutex.lock();
+        try {
+            Failing before = failing.remove(work);
+            any = !failing.isEmpty();
+            if (logger != null && before != null && before.logged) {
+                logger.info(work.ends + ".");
+            }
+        } finally {
+            mutex.unlock();
         }
     }
 
     /** Whether this work failed recently and has not succeeded since. */
-    public synchronized boolean failing(Work work) {
-        Failing now = failing.get(work);
-        return now != null && clock.nanos() - now.latest < RECENT_NANOS;
+    public boolean failing(Work work) {
+        mutex.lock();
+        try {
+            Failing now = failing.get(work);
+            return now != null && clock.nanos() - now.latest < RECENT_NANOS;
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Returns a message for each kind of work whose last attempt failed, most important first. */
-    public synchronized List<String> messages() {
-        List<String> messages = new ArrayList<>();
-        failing.values().forEach(each -> messages.add(each.message));
-        return messages;
+    public List<String> messages() {
+        mutex.lock();
+        try {
+            List<String> messages = new ArrayList<>();
+            failing.values().forEach(each -> messages.add(each.message));
+            return messages;
+        } finally {
+            mutex.unlock();
+        }
     }
 }

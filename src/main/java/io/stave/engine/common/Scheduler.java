@@ -1,5 +1,6 @@
 package io.stave.engine.common;
 
+import io.stave.engine.lock.Mutex;
 import java.security.PrivilegedAction;
 import java.util.Collections;
 import java.util.List;
@@ -32,6 +33,7 @@ public final class Scheduler {
     private static final long ORIGIN = System.nanoTime();
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long KEEP_ALIVE_SECONDS = 2;
+    private static final long EXIT_POLL_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
     private static final String IDLE = "stave-idle";
 
     /** A user of the timer. It stores its own deadline, so that scheduling cannot fail on a full heap. */
@@ -46,7 +48,9 @@ public final class Scheduler {
     private final ThreadFactory factory;
     private final Set<Client> clients = ConcurrentHashMap.newKeySet();
 
-    // Written under this monitor.
+    final Mutex mutex = new Mutex();
+
+    // Written under the mutex.
     private volatile @Nullable Pool pool;
     private volatile boolean hasTimer;
     private long nextTick = NEVER;
@@ -129,21 +133,32 @@ public final class Scheduler {
         }
     }
 
-    private synchronized Pool pool() {
-        if (pool == null) {
-            pool = new Pool();
+    private Pool pool() {
+        mutex.lock();
+        try {
+            if (pool == null) {
+                pool = new Pool();
+            }
+            return pool;
+        } finally {
+            mutex.unlock();
         }
-        return pool;
     }
 
-    synchronized void register(Client client) {
-        clients.add(client);
+    void register(Client client) {
+        mutex.lock();
+        try {
+            clients.add(client);
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Removes a client. After the last one, waits for the threads to exit. */
     void unregister(Client client) {
         Pool ending;
-        synchronized (this) {
+        mutex.lock();
+        try {
             ending = pool;
             if (!clients.remove(client) || !clients.isEmpty() || ending == null) {
                 return;
@@ -151,48 +166,53 @@ public final class Scheduler {
             pool = null;
             hasTimer = false;
             nextTick = NEVER;
-            notifyAll();
+            mutex.signalAll();
+        } finally {
+            mutex.unlock();
         }
         ending.executor.shutdown();
-        boolean interrupted = Thread.interrupted();
         long deadline = now() + TimeUnit.SECONDS.toNanos(KEEP_ALIVE_SECONDS); // a task may belong to no client
         for (Thread thread : List.copyOf(ending.threads)) {
-            try {
-                TimeUnit.NANOSECONDS.timedJoin(thread, thread == Thread.currentThread() ? 0 : deadline - now());
-            } catch (InterruptedException e) {
-                interrupted = true;
+            // Thread.join waits in a monitor, which would pin a virtual thread.
+            while (thread != Thread.currentThread() && thread.isAlive() && now() < deadline) {
+                Pause.uninterruptibly(EXIT_POLL_NANOS);
             }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
         }
     }
 
     /** Announces a client's new deadline. Returns false if the timer has no thread; the next call retries. */
-    synchronized boolean schedule(long due) {
-        if (due < nextTick) {
-            nextTick = due;
-            notifyAll();
-        }
+    boolean schedule(long due) {
+        mutex.lock();
         try {
-            if (nextTick != NEVER) {
-                startTimer();
+            if (due < nextTick) {
+                nextTick = due;
+                mutex.signalAll();
             }
-            return true;
-        } catch (OutOfMemoryError e) {
-            return false;
+            try {
+                if (nextTick != NEVER) {
+                    startTimer();
+                }
+                return true;
+            } catch (OutOfMemoryError e) {
+                return false;
+            }
+        } finally {
+            mutex.unlock();
         }
     }
 
     /** Starts the timer thread if necessary, or throws {@code OutOfMemoryError}. */
     void startTimer() {
         if (!hasTimer) {
-            synchronized (this) {
+            mutex.lock();
+            try {
                 if (!hasTimer && !clients.isEmpty()) {
                     Pool owner = pool();
                     execute(() -> runTimer(owner));
                     hasTimer = true;
                 }
+            } finally {
+                mutex.unlock();
             }
         }
     }
@@ -221,20 +241,21 @@ public final class Scheduler {
     }
 
     /** Returns false once the pool has been shut down. */
-    private synchronized boolean awaitTick(Pool owner, long notBefore) {
-        while (pool == owner) {
-            long delay = Math.max(nextTick, notBefore) - now();
-            if (delay <= 0) {
-                nextTick = NEVER;
-                return true;
+    private boolean awaitTick(Pool owner, long notBefore) {
+        mutex.lock();
+        try {
+            while (pool == owner) {
+                long delay = Math.max(nextTick, notBefore) - now();
+                if (delay <= 0) {
+                    nextTick = NEVER;
+                    return true;
+                }
+                mutex.await(delay);
             }
-            try {
-                TimeUnit.NANOSECONDS.timedWait(this, delay);
-            } catch (InterruptedException | OutOfMemoryError e) {
-                // All stores depend on this thread (I13).
-            }
+            return false;
+        } finally {
+            mutex.unlock();
         }
-        return false;
     }
 
     /** Holds no lock, since creating threads is slow on a busy machine. Each must arrive before the next is added. */

@@ -13,14 +13,24 @@ public final class StoreLog {
 
     /**
      * Created eagerly at the first open, although that is slow, because it cannot be created once the process has run
-     * out of file descriptors.
+     * out of file descriptors. The logging backend may block, which in a class initializer pins a virtual thread.
      */
-    private static final System.Logger LOGGER = System.getLogger("io.stave");
+    private static volatile System.@Nullable Logger shared;
 
+    private final System.Logger logger = sharedLogger();
     private final Path store;
 
     public StoreLog(Path store) {
         this.store = store;
+    }
+
+    private static System.Logger sharedLogger() {
+        System.Logger found = shared;
+        if (found == null) {
+            found = System.getLogger("io.stave");
+            shared = found;
+        }
+        return found;
     }
 
     /**
@@ -28,8 +38,8 @@ public final class StoreLog {
      * file descriptors have run out. This takes about 20 ms, so it is kept off the open path.
      */
     public static void prepare() {
-        boolean unused =
-                LOGGER.isLoggable(Level.WARNING) && ZoneId.systemDefault().getRules() != null;
+        boolean unused = sharedLogger().isLoggable(Level.WARNING)
+                && ZoneId.systemDefault().getRules() != null;
     }
 
     /** Logs data loss, or a failure that needs operator action. */
@@ -52,8 +62,8 @@ public final class StoreLog {
 
     private void log(Level level, String message, @Nullable Throwable cause) {
         try {
-            if (LOGGER.isLoggable(level)) {
-                LOGGER.log(level, store + ": " + message, cause);
+            if (logger.isLoggable(level)) {
+                logger.log(level, store + ": " + message, cause);
             }
         } catch (Throwable e) {
             // Logging can fail for lack of memory or file descriptors. That must not affect the store.

@@ -1,5 +1,6 @@
 package io.stave.engine.common;
 
+import io.stave.engine.lock.Mutex;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -31,7 +32,9 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
     private volatile @Nullable Thread thread;
     private volatile boolean woken;
 
-    // Written under this monitor.
+    private final Mutex mutex = new Mutex();
+
+    // Written under the mutex.
     private volatile long due = UNTIL_WOKEN;
     private volatile boolean closed;
     private State state = State.IDLE;
@@ -58,9 +61,14 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
     /**
      * Keeps the thread during the duty's delays, so that neither other stores nor a thread shortage can extend them.
      */
-    public synchronized Worker precise() {
-        precise = true;
-        return this;
+    public Worker precise() {
+        mutex.lock();
+        try {
+            precise = true;
+            return this;
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Throws {@code OutOfMemoryError} if the scheduler has no thread at all, so that a task might never run. */
@@ -100,13 +108,16 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
             return true;
         }
         boolean running;
-        synchronized (this) {
+        mutex.lock();
+        try {
             woken = true;
             if (state == State.IDLE && !closed && !tryStart(scheduler)) {
                 due = 0;
                 scheduler.schedule(0);
             }
             running = state == State.RUNNING;
+        } finally {
+            mutex.unlock();
         }
         LockSupport.unpark(thread);
         return running;
@@ -135,13 +146,16 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
 
     @Override
     public void runHere(boolean borrowed) {
-        due = UNTIL_WOKEN; // before the monitor, so that the timer's other threads do not queue up for it
-        synchronized (this) {
+        due = UNTIL_WOKEN; // before the mutex, so that the timer's other threads do not queue up for it
+        mutex.lock();
+        try {
             if (scheduler == null || state != State.IDLE || (closed && tasks.isEmpty())) {
                 return;
             }
             state = borrowed ? State.BORROWING : State.RUNNING;
             due = UNTIL_WOKEN;
+        } finally {
+            mutex.unlock();
         }
         run(scheduler);
     }
@@ -161,12 +175,15 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
             long delay = step(task);
             long now = Scheduler.now();
             lingerUntil = task == null ? lingerUntil : now + LINGER_NANOS;
-            synchronized (this) {
+            mutex.lock();
+            try {
                 if (tryRelease(scheduler, now, woken ? 0 : delay, now < lingerUntil)) {
                     Scheduler.label(ownName, ownLoader);
                     unregister = closedItself;
                     break;
                 }
+            } finally {
+                mutex.unlock();
             }
             if (!woken && !closed && tasks.isEmpty()) {
                 LockSupport.parkNanos(this, now < lingerUntil ? Math.min(delay, LINGER_NANOS) : delay);
@@ -195,7 +212,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
         return task == null ? UNTIL_WOKEN : 0;
     }
 
-    /** Gives up the current thread unless the worker still needs it. The caller holds the monitor. */
+    /** Gives up the current thread unless the worker still needs it. The caller holds the mutex. */
     private boolean tryRelease(Scheduler scheduler, long now, long delay, boolean lingering) {
         boolean mayWait = state == State.RUNNING && !closed;
         if (mayWait && (lingering || delay <= LINGER_NANOS || (precise && delay != UNTIL_WOKEN))) {
@@ -206,7 +223,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
             due = closed ? UNTIL_WOKEN : now + Math.min(delay, UNTIL_WOKEN - now);
             if (closed || scheduler.schedule(due) || !mayWait) {
                 state = State.IDLE;
-                notifyAll();
+                mutex.signalAll();
                 return true;
             }
             due = UNTIL_WOKEN; // there is no timer, so this thread waits instead
@@ -220,30 +237,30 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
     /** Ends the duty and waits for the remaining tasks. When called from one of them, returns without waiting. */
     @Override
     public void close() {
-        synchronized (this) {
+        mutex.lock();
+        try {
             closed = true;
             closedItself |= isCurrentThread();
             if (scheduler == null || isCurrentThread()) {
                 return;
             }
             LockSupport.unpark(thread);
+        } finally {
+            mutex.unlock();
         }
         runHere(true);
         awaitIdle();
         scheduler.unregister(this);
     }
 
-    private synchronized void awaitIdle() {
-        boolean interrupted = false;
-        while (state != State.IDLE) {
-            try {
-                wait();
-            } catch (InterruptedException e) {
-                interrupted = true;
+    private void awaitIdle() {
+        mutex.lock();
+        try {
+            while (state != State.IDLE) {
+                mutex.await();
             }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
+        } finally {
+            mutex.unlock();
         }
     }
 }

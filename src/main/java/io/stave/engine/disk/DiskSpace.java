@@ -156,13 +156,19 @@ public final class DiskSpace {
 
     /** Returns the spendable bytes, after waiting for any file deletion in progress. */
     private long settled(boolean urgent) throws IOException {
-        synchronized (round.deleting) {
-            synchronized (round) {
+        round.deleting.lock();
+        try {
+            round.mutex.lock();
+            try {
                 DiskShares shares = shares();
                 return urgent
                         ? file.all() + rootReservedBytes() - shares.floorForDeletes()
                         : file.all() - shares.floorForPuts();
+            } finally {
+                round.mutex.unlock();
             }
+        } finally {
+            round.deleting.unlock();
         }
     }
 
@@ -347,7 +353,8 @@ public final class DiskSpace {
      */
     public boolean makeRoomForHintOfCopies(long bytes) throws IOException {
         // Keeps two hints from claiming the same space.
-        synchronized (round) {
+        round.mutex.lock();
+        try {
             DiskShares shares = shares();
             long all = file.all() + rootReservedBytes() - bytes;
             boolean fits = all >= shares.floorForPuts()
@@ -357,6 +364,8 @@ public final class DiskSpace {
                 makeRoomForCopies(bytes);
             }
             return fits;
+        } finally {
+            round.mutex.unlock();
         }
     }
 

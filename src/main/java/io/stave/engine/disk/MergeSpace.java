@@ -3,6 +3,7 @@ package io.stave.engine.disk;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.util.HashMap;
@@ -13,17 +14,20 @@ import java.util.Map;
  * Tracks the disk space that the running merge round has used for output and will free by deleting its inputs.
  * {@link DiskSpace} subtracts the used part from the headroom that it reserves for merges. Thread-safe.
  */
+@SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes at a time
 public final class MergeSpace {
 
     private final StoreDirectory directory;
 
     /**
      * Held while files are deleted, so that exact calculations do not count their space twice. It is a separate lock
-     * because the next round may start meanwhile. Acquire it before this object's monitor.
+     * because the next round may start meanwhile. Acquire it before this object's mutex.
      */
-    final Object deleting = new Object();
+    final Mutex deleting = new Mutex();
 
-    // Written while synchronized on this; individual fields may be read without it.
+    final Mutex mutex = new Mutex();
+
+    // Written under the mutex; individual fields may be read without it.
 
     /** The bytes that deleting each input will free, by segment id. */
     private final Map<Long, Long> inputs = new HashMap<>();
@@ -42,12 +46,17 @@ public final class MergeSpace {
     }
 
     /** Begins a round with these inputs. */
-    public synchronized void begin(List<Segment> selected) {
-        end();
-        for (Segment input : selected) {
-            inputs.put(input.id(), onDisk(input));
+    public void begin(List<Segment> selected) {
+        mutex.lock();
+        try {
+            end();
+            for (Segment input : selected) {
+                inputs.put(input.id(), onDisk(input));
+            }
+            bytesToFree = inputs.values().stream().mapToLong(Long::longValue).sum();
+        } finally {
+            mutex.unlock();
         }
-        bytesToFree = inputs.values().stream().mapToLong(Long::longValue).sum();
     }
 
     /** The length of a segment plus that of its hint, if the hint is readable. */
@@ -60,30 +69,51 @@ public final class MergeSpace {
     }
 
     /** Records that {@code bytes} are about to be written. */
-    synchronized void copying(long bytes) {
-        pendingBytes += bytes;
-        written += bytes;
+    void copying(long bytes) {
+        mutex.lock();
+        try {
+            pendingBytes += bytes;
+            written += bytes;
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Records that {@code bytes} of the announced output have been written. */
-    public synchronized void copied(long bytes) {
-        pendingBytes -= bytes;
+    public void copied(long bytes) {
+        mutex.lock();
+        try {
+            pendingBytes -= bytes;
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Records that {@code bytes} of the announced output will not be written. */
-    public synchronized void notCopied(long bytes) {
-        pendingBytes -= bytes;
-        written -= bytes;
+    public void notCopied(long bytes) {
+        mutex.lock();
+        try {
+            pendingBytes -= bytes;
+            written -= bytes;
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Runs {@code delete}, which deletes the files of an input. */
     public void deleteInput(Segment input, Runnable delete) {
-        synchronized (deleting) {
-            synchronized (this) {
+        deleting.lock();
+        try {
+            mutex.lock();
+            try {
                 Long back = inputs.remove(input.id());
                 bytesToFree -= back == null ? 0 : back;
+            } finally {
+                mutex.unlock();
             }
             delete.run();
+        } finally {
+            deleting.unlock();
         }
     }
 
@@ -95,18 +125,26 @@ public final class MergeSpace {
 
     /** Ends a failed round and runs {@code copies}, which deletes its outputs. */
     public void abandon(Deletion copies) throws IOException {
-        synchronized (deleting) {
+        deleting.lock();
+        try {
             end();
             copies.run();
+        } finally {
+            deleting.unlock();
         }
     }
 
     /** Ends a round. Its inputs have been deleted unless they are still in use. */
-    public synchronized void end() {
-        pendingBytes = 0;
-        written = 0;
-        inputs.clear();
-        bytesToFree = 0;
+    public void end() {
+        mutex.lock();
+        try {
+            pendingBytes = 0;
+            written = 0;
+            inputs.clear();
+            bytesToFree = 0;
+        } finally {
+            mutex.unlock();
+        }
     }
 
     long bytesToFree() {

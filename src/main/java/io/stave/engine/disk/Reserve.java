@@ -5,6 +5,7 @@ import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
+import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +35,9 @@ public final class Reserve {
     private final StoreLog logger;
     private final long volume;
 
-    // Guarded by this; the length may also be read without the lock.
+    private final Mutex mutex = new Mutex();
+
+    // Guarded by the mutex; the length may also be read without it.
     private volatile long length;
     private @Nullable WritableFile file;
 
@@ -76,43 +79,59 @@ public final class Reserve {
     }
 
     /** Extends the file by one step, up to {@code maxBytes} bytes, and returns whether it grew. */
-    synchronized boolean grow(long maxBytes) {
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes at a time
+    boolean grow(long maxBytes) {
+        mutex.lock();
         try {
-            WritableFile open = file;
-            if (open == null) {
-                // A file left by an earlier process cannot be extended.
-                length = 0;
-                directory.delete(NAME);
-                open = directory.create(NAME);
-                file = open;
-            }
-            int piece = (int) Math.min(PIECE, maxBytes - length);
-            if (piece <= 0) {
+            try {
+                WritableFile open = file;
+                if (open == null) {
+                    // A file left by an earlier process cannot be extended.
+                    length = 0;
+                    directory.delete(NAME);
+                    open = directory.create(NAME);
+                    file = open;
+                }
+                int piece = (int) Math.min(PIECE, maxBytes - length);
+                if (piece <= 0) {
+                    return false;
+                }
+                // Write real zeros, because a sparse file would occupy no space.
+                open.write(ZEROS.slice(0, piece), length);
+                length += piece;
+                return true;
+            } catch (IOException e) {
+                logger.debug(NAME + " could not be extended", e);
+                cut(length);
                 return false;
             }
-            // Write real zeros, because a sparse file would occupy no space.
-            open.write(ZEROS.slice(0, piece), length);
-            length += piece;
-            return true;
-        } catch (IOException e) {
-            logger.debug(NAME + " could not be extended", e);
-            cut(length);
-            return false;
+        } finally {
+            mutex.unlock();
         }
     }
 
     /** The free disk space plus the file's length. Synchronized so that space in transit is counted once. */
-    synchronized long all() throws IOException {
-        return directory.usableBytes() + length;
+    long all() throws IOException {
+        mutex.lock();
+        try {
+            return directory.usableBytes() + length;
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Truncates the file by at least {@code bytes}, or deletes it. Returns whether any space was freed. */
-    synchronized boolean shrink(long bytes) {
-        if (length == 0) {
-            return false;
+    boolean shrink(long bytes) {
+        mutex.lock();
+        try {
+            if (length == 0) {
+                return false;
+            }
+            cut((length - Math.min(length, bytes)) / BLOCK * BLOCK);
+            return true;
+        } finally {
+            mutex.unlock();
         }
-        cut((length - Math.min(length, bytes)) / BLOCK * BLOCK);
-        return true;
     }
 
     /** Makes room for a MANIFEST with this many segments. Returns whether any space was freed. */
@@ -122,10 +141,15 @@ public final class Reserve {
     }
 
     /** Deletes the file, and returns whether any space was freed. */
-    synchronized boolean release() {
-        boolean held = length > 0;
-        cut(0);
-        return held;
+    boolean release() {
+        mutex.lock();
+        try {
+            boolean held = length > 0;
+            cut(0);
+            return held;
+        } finally {
+            mutex.unlock();
+        }
     }
 
     private void cut(long to) {
@@ -151,15 +175,20 @@ public final class Reserve {
     }
 
     /** Closes the file without deleting it. */
-    synchronized void close() {
-        WritableFile open = file;
-        file = null;
+    void close() {
+        mutex.lock();
         try {
-            if (open != null) {
-                open.close();
+            WritableFile open = file;
+            file = null;
+            try {
+                if (open != null) {
+                    open.close();
+                }
+            } catch (IOException e) {
+                logger.debug(NAME + " could not be closed", e);
             }
-        } catch (IOException e) {
-            logger.debug(NAME + " could not be closed", e);
+        } finally {
+            mutex.unlock();
         }
     }
 }

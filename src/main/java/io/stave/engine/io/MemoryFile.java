@@ -1,6 +1,7 @@
 package io.stave.engine.io;
 
 import io.stave.engine.io.MemorySlab.Layout;
+import io.stave.engine.lock.Mutex;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -16,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +45,7 @@ final class MemoryFile implements Closeable {
 
     private static final AtomicLong NEXT = new AtomicLong();
 
-    private final ReentrantLock lock = new ReentrantLock();
+    private final Mutex lock = new Mutex();
     private final MemoryPool pool = new MemoryPool();
     private final List<Path> directories;
 

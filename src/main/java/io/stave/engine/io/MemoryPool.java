@@ -1,12 +1,12 @@
 package io.stave.engine.io;
 
+import io.stave.engine.lock.Mutex;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +38,7 @@ final class MemoryPool {
     private final AtomicLong sharedBytes;
 
     private final AtomicLong usedBytes = new AtomicLong();
-    private final ReentrantLock lock = new ReentrantLock();
+    private final Mutex lock = new Mutex();
 
     // Guarded by the lock. Oldest first.
     private final List<MemoryRegion> unused = new ArrayList<>();

@@ -1,10 +1,10 @@
 package io.stave.engine.io;
 
+import io.stave.engine.lock.Mutex;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel.MapMode;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +28,7 @@ final class OverwriteWindow implements Closeable {
     private static final boolean FSYNC_COVERS_MAPPINGS =
             System.getProperty("os.name", "").startsWith("Linux");
 
-    private final ReentrantLock lock = new ReentrantLock();
+    private final Mutex lock = new Mutex();
     private final NamedFile file;
     private final PositionalChannel channel;
 

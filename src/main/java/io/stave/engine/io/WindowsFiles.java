@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import io.stave.engine.lock.Mutex;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -17,7 +18,6 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Implements the contract of {@link StoreDirectory} for one directory under Windows' rules: an open file cannot be
@@ -32,7 +32,7 @@ final class WindowsFiles {
     private static final String MEMORY = "memory-";
     private static final String SUFFIX = ".tmp";
 
-    private final ReentrantLock lock = new ReentrantLock();
+    private final Mutex lock = new Mutex();
     private final Path directory;
 
     /** Files that were renamed aside and could not be deleted yet. Guarded by the lock. */

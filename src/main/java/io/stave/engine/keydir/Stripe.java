@@ -1,10 +1,10 @@
 package io.stave.engine.keydir;
 
+import io.stave.engine.lock.Mutex;
 import java.io.UncheckedIOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +45,7 @@ final class Stripe {
     }
 
     /** Not a lock, since a resize maps memory and a visitor may read files. */
-    final ReentrantLock lock = new ReentrantLock();
+    final Mutex lock = new Mutex();
 
     private final TableMemory memory;
 

@@ -13,6 +13,7 @@ import io.stave.engine.common.Worker;
 import io.stave.engine.disk.DiskPressure;
 import io.stave.engine.disk.SegmentSizing;
 import io.stave.engine.disk.WriteController;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.WriteContext;
 import java.io.IOException;
 import java.time.Duration;
@@ -118,30 +119,54 @@ public final class BackgroundMerge {
         long afterPass(boolean idle);
     }
 
-    /** Counts the worker's planning passes. Guarded by its own monitor. */
+    /** Counts the worker's planning passes. */
     private static final class Passes {
+
+        private final Mutex mutex = new Mutex();
+
+        // Guarded by the mutex.
         private long started;
         private long ended;
         private long madeRoom;
         private boolean closed;
 
-        synchronized void begin() {
-            started++;
+        void begin() {
+            mutex.lock();
+            try {
+                started++;
+            } finally {
+                mutex.unlock();
+            }
         }
 
-        synchronized void madeRoom() {
-            madeRoom++;
-            notifyAll();
+        void madeRoom() {
+            mutex.lock();
+            try {
+                madeRoom++;
+                mutex.signalAll();
+            } finally {
+                mutex.unlock();
+            }
         }
 
-        synchronized void end() {
-            ended++;
-            notifyAll();
+        void end() {
+            mutex.lock();
+            try {
+                ended++;
+                mutex.signalAll();
+            } finally {
+                mutex.unlock();
+            }
         }
 
-        synchronized void close() {
-            closed = true;
-            notifyAll();
+        void close() {
+            mutex.lock();
+            try {
+                closed = true;
+                mutex.signalAll();
+            } finally {
+                mutex.unlock();
+            }
         }
     }
 
@@ -258,22 +283,17 @@ public final class BackgroundMerge {
         if (!policy.isAutomatic() || worker.isCurrentThread()) {
             return false;
         }
-        boolean interrupted = false;
-        synchronized (passes) {
+        passes.mutex.lock();
+        try {
             long before = passes.madeRoom;
             long next = passes.started + 1; // a running pass may have planned before the garbage existed
             boolean runs = wakeWorker();
             while (runs && !passes.closed && passes.ended < next && passes.madeRoom == before) {
-                try {
-                    passes.wait();
-                } catch (InterruptedException e) {
-                    interrupted = true;
-                }
-            }
-            if (interrupted) {
-                Thread.currentThread().interrupt();
+                passes.mutex.await();
             }
             return passes.madeRoom != before;
+        } finally {
+            passes.mutex.unlock();
         }
     }
 

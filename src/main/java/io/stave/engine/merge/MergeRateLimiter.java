@@ -3,6 +3,7 @@ package io.stave.engine.merge;
 import io.stave.MergePolicy;
 import io.stave.engine.common.NanoClock;
 import io.stave.engine.common.ReadLatency;
+import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -55,7 +56,9 @@ public final class MergeRateLimiter {
     private final BooleanSupplier cancelled;
     private final Runnable pause;
 
-    // Guarded by this.
+    private final Mutex mutex = new Mutex();
+
+    // Guarded by the mutex.
     private long pending;
     private long due;
     private long workingSince;
@@ -115,8 +118,13 @@ public final class MergeRateLimiter {
         }
     }
 
-    private synchronized void begin() {
-        workingSince = clock.nanos();
+    private void begin() {
+        mutex.lock();
+        try {
+            workingSince = clock.nanos();
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** A round of a merge. */
@@ -125,21 +133,26 @@ public final class MergeRateLimiter {
     }
 
     /** Accounts for {@code bytes} read or written, and sleeps if the merge is going too fast. */
-    private synchronized void moved(long bytes) {
-        pending += bytes;
-        if (pending < QUANTUM) {
-            return;
-        }
-        long now = clock.nanos();
-        due = Math.max(due, now - BURST_NANOS) + (long) (pending * nanosPerByte);
-        pending = 0;
-        adjustDutyCycle(now);
-        workingSince = now;
-        long rest = Math.max(due - now, (long) owed);
-        if (rest >= MIN_PAUSE_NANOS) {
-            owed = 0;
-            sleepUntil(now + rest);
-            workingSince = clock.nanos();
+    private void moved(long bytes) {
+        mutex.lock();
+        try {
+            pending += bytes;
+            if (pending < QUANTUM) {
+                return;
+            }
+            long now = clock.nanos();
+            due = Math.max(due, now - BURST_NANOS) + (long) (pending * nanosPerByte);
+            pending = 0;
+            adjustDutyCycle(now);
+            workingSince = now;
+            long rest = Math.max(due - now, (long) owed);
+            if (rest >= MIN_PAUSE_NANOS) {
+                owed = 0;
+                sleepUntil(now + rest);
+                workingSince = clock.nanos();
+            }
+        } finally {
+            mutex.unlock();
         }
     }
 

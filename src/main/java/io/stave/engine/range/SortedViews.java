@@ -6,13 +6,13 @@ import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.SortedHint;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.segments.Segment;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +34,7 @@ public final class SortedViews {
     private final Supplier<List<Segment>> segments;
     private final StoreDirectory directory;
     private final @Nullable Scheduler scheduler;
-    private final ReentrantLock lock = new ReentrantLock();
+    private final Mutex lock = new Mutex();
     private final AtomicLong seeks = new AtomicLong();
     private final AtomicBoolean running = new AtomicBoolean();
     private volatile long cost = MIN_COST;

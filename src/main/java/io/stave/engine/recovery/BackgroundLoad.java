@@ -4,10 +4,10 @@ import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.StoreIOException;
 import io.stave.engine.common.Scheduler;
+import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +28,9 @@ final class BackgroundLoad {
     private volatile boolean cancelled;
     private volatile boolean urgent;
 
-    // Guarded by this.
+    private final Mutex mutex = new Mutex();
+
+    // Guarded by the mutex.
     private @Nullable StaveException failure;
     private CompletableFuture<?> task = CompletableFuture.completedFuture(null);
 
@@ -46,13 +48,18 @@ final class BackgroundLoad {
     }
 
     /** Starts {@code load}. On success, waiters are released and {@code then} runs. On failure, {@code failed} runs. */
-    synchronized void start(Step load, Runnable then, Consumer<Throwable> failed) {
-        Runnable body = () -> run(load, then, failed);
-        if (scheduler == null) {
-            unstarted = body;
-            return;
+    void start(Step load, Runnable then, Consumer<Throwable> failed) {
+        mutex.lock();
+        try {
+            Runnable body = () -> run(load, then, failed);
+            if (scheduler == null) {
+                unstarted = body;
+                return;
+            }
+            task = scheduler.start("stave-keydir", body);
+        } finally {
+            mutex.unlock();
         }
-        task = scheduler.start("stave-keydir", body);
     }
 
     private void run(Step load, Runnable then, Consumer<Throwable> failed) {
@@ -81,10 +88,15 @@ final class BackgroundLoad {
         }
     }
 
-    private synchronized void fail(Throwable cause) {
-        notifyAll();
-        cancelled = true; // releases waiters even if the next line runs out of memory
-        failure = translate(cause);
+    private void fail(Throwable cause) {
+        mutex.lock();
+        try {
+            mutex.signalAll();
+            cancelled = true; // releases waiters even if the next line runs out of memory
+            failure = translate(cause);
+        } finally {
+            mutex.unlock();
+        }
     }
 
     private StaveException translate(Throwable cause) {
@@ -96,8 +108,13 @@ final class BackgroundLoad {
     }
 
     /** Wakes the callers of {@link #awaitUntil}. */
-    synchronized void progressed() {
-        notifyAll();
+    void progressed() {
+        mutex.lock();
+        try {
+            mutex.signalAll();
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Records that a caller is waiting for the load, and not just background work. */
@@ -113,16 +130,17 @@ final class BackgroundLoad {
     }
 
     /** Leaves the processor to the application, until the load becomes urgent or is cancelled. */
-    synchronized void pause(long nanos) {
-        long deadline = System.nanoTime() + nanos;
+    void pause(long nanos) {
+        mutex.lock();
         try {
+            long deadline = System.nanoTime() + nanos;
             for (long left = nanos;
                     left > 0 && scheduler != null && !isUrgent() && !cancelled;
                     left = deadline - System.nanoTime()) {
-                TimeUnit.NANOSECONDS.timedWait(this, left);
+                mutex.await(left);
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        } finally {
+            mutex.unlock();
         }
     }
 
@@ -140,30 +158,29 @@ final class BackgroundLoad {
         }
     }
 
-    private synchronized @Nullable Runnable takeUnstarted() {
-        Runnable body = unstarted;
-        unstarted = null;
-        return body;
+    private @Nullable Runnable takeUnstarted() {
+        mutex.lock();
+        try {
+            Runnable body = unstarted;
+            unstarted = null;
+            return body;
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Waits uninterruptibly for a condition (I13). Throws if the load fails or is cancelled first. */
-    synchronized void awaitUntil(BooleanSupplier condition) {
-        boolean interrupted = false;
+    void awaitUntil(BooleanSupplier condition) {
+        mutex.lock();
         try {
             while (!condition.getAsBoolean()) {
                 if (cancelled) {
                     throw ended();
                 }
-                try {
-                    wait();
-                } catch (InterruptedException e) {
-                    interrupted = true;
-                }
+                mutex.await();
             }
         } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
+            mutex.unlock();
         }
     }
 
@@ -174,17 +191,25 @@ final class BackgroundLoad {
         }
     }
 
-    private synchronized StaveException ended() {
-        return failure == null ? new StoreClosedException() : failure;
+    private StaveException ended() {
+        mutex.lock();
+        try {
+            return failure == null ? new StoreClosedException() : failure;
+        } finally {
+            mutex.unlock();
+        }
     }
 
     void cancel() {
         CompletableFuture<?> running;
-        synchronized (this) {
+        mutex.lock();
+        try {
             cancelled = true;
             unstarted = null;
             running = task;
-            notifyAll();
+            mutex.signalAll();
+        } finally {
+            mutex.unlock();
         }
         running.join();
     }

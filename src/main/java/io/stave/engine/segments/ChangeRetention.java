@@ -3,6 +3,7 @@ package io.stave.engine.segments;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.format.manifest.RetentionState.Mark;
+import io.stave.engine.lock.Mutex;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +35,9 @@ public final class ChangeRetention {
     private final boolean always;
     private final ExpiryClock clock;
 
-    // Guarded by this.
+    private final Mutex mutex = new Mutex();
+
+    // Guarded by the mutex.
     private long from;
     private long followed = NEVER;
     private boolean noted;
@@ -65,52 +68,77 @@ public final class ChangeRetention {
     }
 
     /** The sequence after which no change is missing. Call this after listing the segments to be read. */
-    public synchronized long from() {
-        return from;
+    public long from() {
+        mutex.lock();
+        try {
+            return from;
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /**
      * Records that the feed is in use, with {@code last} as the highest sequence so far. Returns whether that must be
      * persisted.
      */
-    public synchronized boolean follow(long last) {
-        long now = clock.forDropping();
-        note(now, last);
-        if (keepMillis == 0 || (followed != NEVER && now - followed < keepMillis / SAMPLES_PER_PERIOD)) {
-            return false;
+    public boolean follow(long last) {
+        mutex.lock();
+        try {
+            long now = clock.forDropping();
+            note(now, last);
+            if (keepMillis == 0 || (followed != NEVER && now - followed < keepMillis / SAMPLES_PER_PERIOD)) {
+                return false;
+            }
+            followed = now;
+            boolean due = !always || !noted;
+            noted = true;
+            return due;
+        } finally {
+            mutex.unlock();
         }
-        followed = now;
-        boolean due = !always || !noted;
-        noted = true;
-        return due;
     }
 
     /** Returns the sequence after which a merge starting now must keep all tombstones. */
-    public synchronized long retainAfter(long last) {
-        long now = clock.forDropping();
-        if (!keeps(now)) {
-            return Long.MAX_VALUE;
-        }
-        note(now, last);
-        long behind = from;
-        for (Mark mark : marks) {
-            if (mark.time() <= now - keepMillis) {
-                behind = Math.max(behind, mark.sequence());
+    public long retainAfter(long last) {
+        mutex.lock();
+        try {
+            long now = clock.forDropping();
+            if (!keeps(now)) {
+                return Long.MAX_VALUE;
             }
+            note(now, last);
+            long behind = from;
+            for (Mark mark : marks) {
+                if (mark.time() <= now - keepMillis) {
+                    behind = Math.max(behind, mark.sequence());
+                }
+            }
+            return behind;
+        } finally {
+            mutex.unlock();
         }
-        return behind;
     }
 
     /** Records that a merge is about to drop deletes or expired values with sequences up to this one. */
-    public synchronized void dropping(long sequence) {
-        from = Math.max(from, sequence);
+    public void dropping(long sequence) {
+        mutex.lock();
+        try {
+            from = Math.max(from, sequence);
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Returns the state to record in the next MANIFEST. */
-    synchronized RetentionState state() {
-        return keeps(clock.forDropping())
-                ? new RetentionState(from, followed, marks)
-                : new RetentionState(from, NEVER, List.of());
+    RetentionState state() {
+        mutex.lock();
+        try {
+            return keeps(clock.forDropping())
+                    ? new RetentionState(from, followed, marks)
+                    : new RetentionState(from, NEVER, List.of());
+        } finally {
+            mutex.unlock();
+        }
     }
 
     private boolean keeps(long now) {

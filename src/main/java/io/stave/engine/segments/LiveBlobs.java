@@ -3,6 +3,7 @@ package io.stave.engine.segments;
 import io.stave.Stats;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.lock.Mutex;
 import java.util.ArrayList;
 import java.util.List;
 import org.agrona.collections.Long2ObjectHashMap;
@@ -19,7 +20,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LiveBlobs {
 
-    // Guarded by this.
+    private final Mutex mutex = new Mutex();
+
+    // Guarded by the mutex.
     private final Long2ObjectHashMap<Live> byLocation = new Long2ObjectHashMap<>();
     /** Unreferenced blobs awaiting deletion. */
     private List<BlobReference> unreferenced = new ArrayList<>();
@@ -50,33 +53,53 @@ public final class LiveBlobs {
     }
 
     /** Called before the keydir points at a record that refers to a blob. */
-    public synchronized void add(int handle, int offset, BlobReference blob, long expiry) {
-        byLocation.put(place(handle, offset), new Live(blob, expiry));
-        count++;
-        bytes += blob.length();
-        empty = false;
+    public void add(int handle, int offset, BlobReference blob, long expiry) {
+        mutex.lock();
+        try {
+            byLocation.put(place(handle, offset), new Live(blob, expiry));
+            count++;
+            bytes += blob.length();
+            empty = false;
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Returns the blob that the record at a location refers to, or null. */
-    public synchronized @Nullable BlobReference at(Location location) {
-        Live live = byLocation.get(place(location.segment, location.offset));
-        return live == null ? null : live.blob;
+    public @Nullable BlobReference at(Location location) {
+        mutex.lock();
+        try {
+            Live live = byLocation.get(place(location.segment, location.offset));
+            return live == null ? null : live.blob;
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Called before the keydir is repointed to a copy of a record. Returns whether the record refers to a blob. */
-    public synchronized boolean addCopy(Location original, int handle, int offset) {
-        Live live = byLocation.get(place(original.segment, original.offset));
-        if (live == null) {
-            return false;
+    public boolean addCopy(Location original, int handle, int offset) {
+        mutex.lock();
+        try {
+            Live live = byLocation.get(place(original.segment, original.offset));
+            if (live == null) {
+                return false;
+            }
+            byLocation.put(place(handle, offset), live);
+            return true;
+        } finally {
+            mutex.unlock();
         }
-        byLocation.put(place(handle, offset), live);
-        return true;
     }
 
     /** Removes a location that the keydir no longer points to, while another still refers to the same blob. */
-    public synchronized void remove(int handle, int offset) {
-        byLocation.remove(place(handle, offset));
-        empty = byLocation.isEmpty();
+    public void remove(int handle, int offset) {
+        mutex.lock();
+        try {
+            byLocation.remove(place(handle, offset));
+            empty = byLocation.isEmpty();
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /**
@@ -84,19 +107,24 @@ public final class LiveBlobs {
      *
      * @param successor the key's new blob, or null. If it is the same blob, it is kept
      */
-    public synchronized void release(Location location, @Nullable BlobReference successor) {
-        Live live = byLocation.remove(place(location.segment, location.offset));
-        if (live != null) {
-            live.released = true;
-            BlobReference blob = live.blob;
-            count--;
-            bytes -= blob.length();
-            if (successor == null || successor.id() != blob.id()) {
-                unreferenced.add(blob);
-                anyUnreferenced = true;
+    public void release(Location location, @Nullable BlobReference successor) {
+        mutex.lock();
+        try {
+            Live live = byLocation.remove(place(location.segment, location.offset));
+            if (live != null) {
+                live.released = true;
+                BlobReference blob = live.blob;
+                count--;
+                bytes -= blob.length();
+                if (successor == null || successor.id() != blob.id()) {
+                    unreferenced.add(blob);
+                    anyUnreferenced = true;
+                }
             }
+            empty = byLocation.isEmpty();
+        } finally {
+            mutex.unlock();
         }
-        empty = byLocation.isEmpty();
     }
 
     /** Whether no live record refers to a blob. */
@@ -113,23 +141,38 @@ public final class LiveBlobs {
      * Removes and returns the unreferenced blobs. The records that replaced their last references must be fsynced
      * before the blobs are deleted.
      */
-    public synchronized List<BlobReference> takeUnreferenced() {
-        List<BlobReference> taken = unreferenced;
-        unreferenced = new ArrayList<>();
-        anyUnreferenced = false;
-        return taken;
+    public List<BlobReference> takeUnreferenced() {
+        mutex.lock();
+        try {
+            List<BlobReference> taken = unreferenced;
+            unreferenced = new ArrayList<>();
+            anyUnreferenced = false;
+            return taken;
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /**
      * Returns the number and total length of the blobs. A blob briefly counts twice while its record is being replaced
      * by another that refers to it.
      */
-    public synchronized Stats.Blobs stats(long pinnedBytes) {
-        return new Stats.Blobs(count, bytes, pinnedBytes);
+    public Stats.Blobs stats(long pinnedBytes) {
+        mutex.lock();
+        try {
+            return new Stats.Blobs(count, bytes, pinnedBytes);
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Returns all blobs that live records refer to. */
-    public synchronized List<Live> list() {
-        return byLocation.values().stream().filter(live -> !live.released).toList();
+    public List<Live> list() {
+        mutex.lock();
+        try {
+            return byLocation.values().stream().filter(live -> !live.released).toList();
+        } finally {
+            mutex.unlock();
+        }
     }
 }

@@ -1,6 +1,7 @@
 package io.stave.engine.segments;
 
 import io.stave.engine.keydir.Location;
+import io.stave.engine.lock.Mutex;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -14,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * publishes a new one, which is cheap because segments are few and rarely change.
  */
 public final class LiveSegments {
+
+    private final Mutex mutex = new Mutex();
 
     private volatile State state;
 
@@ -71,28 +74,49 @@ public final class LiveSegments {
     }
 
     /** Adds a segment before the first location in it is published. */
-    public synchronized void add(Segment segment) {
-        state = State.of(with(state.all, segment), with(state.listed, segment), state.replaced);
+    public void add(Segment segment) {
+        mutex.lock();
+        try {
+            state = State.of(with(state.all, segment), with(state.listed, segment), state.replaced);
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Adds a merge output so that locations can point into it. It is not listed until {@link #swap}. */
-    public synchronized void join(Segment copy) {
-        state = State.of(with(state.all, copy), state.listed, state.replaced);
+    public void join(Segment copy) {
+        mutex.lock();
+        try {
+            state = State.of(with(state.all, copy), state.listed, state.replaced);
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Lists a merge's outputs in place of its inputs. The inputs remain readable until {@link #remove}. */
-    public synchronized void swap(Collection<Segment> inputs, Collection<Segment> outputs) {
-        List<Segment> listed = new ArrayList<>(state.listed);
-        listed.removeAll(inputs);
-        listed.addAll(outputs);
-        List<Segment> replaced = new ArrayList<>(state.replaced);
-        replaced.addAll(inputs);
-        state = State.of(state.all, listed, replaced);
+    public void swap(Collection<Segment> inputs, Collection<Segment> outputs) {
+        mutex.lock();
+        try {
+            List<Segment> listed = new ArrayList<>(state.listed);
+            listed.removeAll(inputs);
+            listed.addAll(outputs);
+            List<Segment> replaced = new ArrayList<>(state.replaced);
+            replaced.addAll(inputs);
+            state = State.of(state.all, listed, replaced);
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Removes a segment that no reader can reach. */
-    public synchronized void remove(Segment segment) {
-        state = State.of(without(state.all, segment), without(state.listed, segment), without(state.replaced, segment));
+    public void remove(Segment segment) {
+        mutex.lock();
+        try {
+            state = State.of(
+                    without(state.all, segment), without(state.listed, segment), without(state.replaced, segment));
+        } finally {
+            mutex.unlock();
+        }
     }
 
     private static List<Segment> with(List<Segment> segments, Segment another) {

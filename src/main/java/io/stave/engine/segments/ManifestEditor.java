@@ -11,6 +11,7 @@ import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
+import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -46,7 +47,9 @@ public final class ManifestEditor {
     private final BooleanSupplier makeRoom;
     private final ChangeRetention retention;
 
-    // Guarded by this.
+    private final Mutex mutex = new Mutex();
+
+    // Guarded by the mutex.
     private Manifest manifest;
     private long nextSegmentId;
     private boolean closing;
@@ -106,16 +109,26 @@ public final class ManifestEditor {
      *
      * @param lastSequence an upper bound on all sequences used so far
      */
-    public synchronized void beginEpoch(long id, long lastSequence) {
-        history = history.extendedTo(manifest.lastSealedSequence()).opened(id, lastSequence);
-        manifest = manifest.withHistory(history);
-        epochPending = history.lastEpochIsUsed();
+    public void beginEpoch(long id, long lastSequence) {
+        mutex.lock();
+        try {
+            history = history.extendedTo(manifest.lastSealedSequence()).opened(id, lastSequence);
+            manifest = manifest.withHistory(history);
+            epochPending = history.lastEpochIsUsed();
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Installs a MANIFEST with this open's epoch, unless there is one. */
-    public synchronized void persistHistory() {
-        if (!edited) {
-            edit(Manifest::next);
+    public void persistHistory() {
+        mutex.lock();
+        try {
+            if (!edited) {
+                edit(Manifest::next);
+            }
+        } finally {
+            mutex.unlock();
         }
     }
 
@@ -140,20 +153,35 @@ public final class ManifestEditor {
     }
 
     /** Records in the MANIFEST that the change feed is in use, unless the store is closing. */
-    public synchronized void noteFollowed() {
-        if (!closing) {
-            edit(Manifest::next);
+    public void noteFollowed() {
+        mutex.lock();
+        try {
+            if (!closing) {
+                edit(Manifest::next);
+            }
+        } finally {
+            mutex.unlock();
         }
     }
 
     /** Makes {@link #noteFollowed} a no-op, since cursors may not have noticed yet that the store is closing. */
-    public synchronized void ignoreFollowers() {
-        closing = true;
+    public void ignoreFollowers() {
+        mutex.lock();
+        try {
+            closing = true;
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** The current MANIFEST. */
-    public synchronized Manifest manifest() {
-        return manifest;
+    public Manifest manifest() {
+        mutex.lock();
+        try {
+            return manifest;
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** The highest sequence that may be used. */
@@ -184,20 +212,30 @@ public final class ManifestEditor {
     }
 
     /** Allocates a fresh id for a segment or a blob. */
-    public synchronized long newFileId() {
-        if (nextSegmentId > manifest.segmentIdCeiling()) {
-            edit(m -> m.withSegmentIdCeiling(nextSegmentId + SEGMENT_ID_BLOCK - 1));
+    public long newFileId() {
+        mutex.lock();
+        try {
+            if (nextSegmentId > manifest.segmentIdCeiling()) {
+                edit(m -> m.withSegmentIdCeiling(nextSegmentId + SEGMENT_ID_BLOCK - 1));
+            }
+            return nextSegmentId++;
+        } finally {
+            mutex.unlock();
         }
-        return nextSegmentId++;
     }
 
     /** Allocates the id of a merge's output, which a repair can tell from a live segment by the {@link MergedFile}. */
-    public synchronized long newOutputId() {
-        if (!mergedFileChecked && MergedFile.read(directory) == null) {
-            writeMergedFile();
+    public long newOutputId() {
+        mutex.lock();
+        try {
+            if (!mergedFileChecked && MergedFile.read(directory) == null) {
+                writeMergedFile();
+            }
+            mergedFileChecked = true;
+            return newFileId();
+        } finally {
+            mutex.unlock();
         }
-        mergedFileChecked = true;
-        return newFileId();
     }
 
     /** Lists a new active segment, whose file and directory entry must already be fsynced. */
@@ -221,9 +259,14 @@ public final class ManifestEditor {
      * @param forced the synced length of each unsealed segment. The records that supersede dropped ones may not be
      *     covered by a sync marker yet, so readers in other processes need this to know how far they may read
      */
-    public synchronized void merged(Collection<Long> inputs, List<ListedSegment> outputs, Map<Long, Long> forced) {
-        edit(m -> replace(m.withForced(forced), inputs, outputs));
-        writeMergedFile();
+    public void merged(Collection<Long> inputs, List<ListedSegment> outputs, Map<Long, Long> forced) {
+        mutex.lock();
+        try {
+            edit(m -> replace(m.withForced(forced), inputs, outputs));
+            writeMergedFile();
+        } finally {
+            mutex.unlock();
+        }
     }
 
     private void writeMergedFile() {
@@ -242,10 +285,15 @@ public final class ManifestEditor {
     }
 
     /** Releases the reserved sequences and ids that were not used; {@code lastSequence} is the highest one in use. */
-    public synchronized void closeCleanly(long lastSequence) {
-        edit(m -> m.withSequenceCeiling(lastSequence)
-                .withSegmentIdCeiling(nextSegmentId - 1)
-                .withHistory(m.history().extendedTo(lastSequence)));
+    public void closeCleanly(long lastSequence) {
+        mutex.lock();
+        try {
+            edit(m -> m.withSequenceCeiling(lastSequence)
+                    .withSegmentIdCeiling(nextSegmentId - 1)
+                    .withHistory(m.history().extendedTo(lastSequence)));
+        } finally {
+            mutex.unlock();
+        }
     }
 
     private static Manifest replace(Manifest manifest, Collection<Long> gone, List<ListedSegment> come) {
@@ -255,22 +303,27 @@ public final class ManifestEditor {
         return manifest.withSegments(segments);
     }
 
-    private synchronized void edit(UnaryOperator<Manifest> change) {
-        errorHandler.check();
-        Manifest next = change.apply(manifest).withRetention(retention.state());
+    private void edit(UnaryOperator<Manifest> change) {
+        mutex.lock();
         try {
-            install(next);
-        } catch (IOException e) {
-            throw failed(e);
-        } catch (RuntimeException | Error e) {
-            // Possibly out of memory. Either MANIFEST may now be installed.
-            throw errorHandler.stop(e);
+            errorHandler.check();
+            Manifest next = change.apply(manifest).withRetention(retention.state());
+            try {
+                install(next);
+            } catch (IOException e) {
+                throw failed(e);
+            } catch (RuntimeException | Error e) {
+                // Possibly out of memory. Either MANIFEST may now be installed.
+                throw errorHandler.stop(e);
+            }
+            manifest = next;
+            edited = true;
+            sequenceCeiling = next.sequenceCeiling();
+            history = next.history();
+            epochPending = false;
+        } finally {
+            mutex.unlock();
         }
-        manifest = next;
-        edited = true;
-        sequenceCeiling = next.sequenceCeiling();
-        history = next.history();
-        epochPending = false;
     }
 
     private void install(Manifest next) throws IOException {

@@ -1,5 +1,6 @@
 package io.stave.engine.segments;
 
+import io.stave.engine.lock.Mutex;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +36,9 @@ public final class ReaderEpoch {
     private final AtomicLongArray readers = new AtomicLongArray((2 * stripes + 1) * STRIDE);
     private volatile long epoch;
 
-    // Guarded by this.
+    private final Mutex mutex = new Mutex();
+
+    // Guarded by the mutex.
     private final ArrayDeque<Retired> retired = new ArrayDeque<>();
 
     private record Retired(long epoch, Runnable free) {}
@@ -60,18 +63,25 @@ public final class ReaderEpoch {
     }
 
     /** Schedules {@code free} to be run by a later {@link #reclaim}, once all current readers have left. */
-    synchronized void retire(Runnable free) {
-        retired.add(new Retired(epoch, free));
+    void retire(Runnable free) {
+        mutex.lock();
+        try {
+            retired.add(new Retired(epoch, free));
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /**
      * Frees, on the calling thread, everything that no reader can still use, and returns the number of resources still
      * pending. Exceptions are rethrown after all have been freed.
      */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes at a time
     int reclaim() {
         List<Runnable> free = new ArrayList<>();
         int waiting;
-        synchronized (this) {
+        mutex.lock();
+        try {
             if (drained(epoch - 1)) {
                 takeOlderThanEpoch(free);
                 if (!retired.isEmpty()) {
@@ -82,6 +92,8 @@ public final class ReaderEpoch {
                 }
             }
             waiting = retired.size();
+        } finally {
+            mutex.unlock();
         }
         freeAll(free);
         return waiting;

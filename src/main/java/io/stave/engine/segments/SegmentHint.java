@@ -13,6 +13,7 @@ import io.stave.engine.io.FileWindow;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.KeyHash;
+import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A hint is optional, so even a ready one may be missing or corrupt. Failures are not cached: a transient one, such
  * as a lack of file descriptors, affects only the caller that met it.
  *
- * <p>Thread-safe. The monitor guards state changes and is held while the index is loaded.
+ * <p>Thread-safe. The mutex guards state changes and is held while the index is loaded.
  */
 public final class SegmentHint {
 
@@ -46,6 +47,7 @@ public final class SegmentHint {
     private final StoreDirectory directory;
     private final Segment segment;
     private final AtomicLong pendingBytes = new AtomicLong();
+    private final Mutex mutex = new Mutex();
     private volatile State state = State.UNSEALED;
     private volatile @Nullable SortedHint sorted;
 
@@ -110,15 +112,20 @@ public final class SegmentHint {
         enter(State.CLOSED, 0);
     }
 
-    private synchronized void enter(State next, long bytes) {
-        if (state != State.CLOSED) {
-            state = next;
-            pendingBytes.set(bytes);
-        }
-        SortedHint stale = sorted;
-        if (stale != null) {
-            sorted = null;
-            stale.close();
+    private void enter(State next, long bytes) {
+        mutex.lock();
+        try {
+            if (state != State.CLOSED) {
+                state = next;
+                pendingBytes.set(bytes);
+            }
+            SortedHint stale = sorted;
+            if (stale != null) {
+                sorted = null;
+                stale.close();
+            }
+        } finally {
+            mutex.unlock();
         }
     }
 
@@ -134,11 +141,16 @@ public final class SegmentHint {
         return loaded != null ? loaded : load();
     }
 
-    private synchronized @Nullable SortedHint load() throws BadHintException {
-        if (sorted == null && isReady()) {
-            sorted = SortedHint.open(open(), directory);
+    private @Nullable SortedHint load() throws BadHintException {
+        mutex.lock();
+        try {
+            if (sorted == null && isReady()) {
+                sorted = SortedHint.open(open(), directory);
+            }
+            return sorted;
+        } finally {
+            mutex.unlock();
         }
-        return sorted;
     }
 
     /** Returns the entries from offset {@code from} on, in segment order. The caller closes the iterator. */

@@ -2,6 +2,7 @@ package io.stave.engine.segments;
 
 import io.stave.engine.io.PageCache;
 import io.stave.engine.io.WritableFile;
+import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
@@ -79,6 +80,7 @@ final class ZerosAhead {
     private final class Block {
         final long from;
         final long until;
+        private final Mutex mutex = new Mutex();
         private boolean started;
         private boolean written;
 
@@ -88,22 +90,32 @@ final class ZerosAhead {
         }
 
         /** Writes the zeros, or waits for a write in progress. Returns whether they were written. */
-        synchronized boolean write() {
-            if (!started) {
-                started = true;
-                try {
-                    file.write(Zeros.BUFFER.duplicate().limit((int) (until - from)), from);
-                    written = true;
-                } catch (IOException | OutOfMemoryError e) {
-                    return false; // zero-filling is only an optimization
+        boolean write() {
+            mutex.lock();
+            try {
+                if (!started) {
+                    started = true;
+                    try {
+                        file.write(Zeros.buffer().duplicate().limit((int) (until - from)), from);
+                        written = true;
+                    } catch (IOException | OutOfMemoryError e) {
+                        return false; // zero-filling is only an optimization
+                    }
                 }
+                return written;
+            } finally {
+                mutex.unlock();
             }
-            return written;
         }
 
         /** Cancels the write unless it has already run. */
-        synchronized void drop() {
-            started = true;
+        void drop() {
+            mutex.lock();
+            try {
+                started = true;
+            } finally {
+                mutex.unlock();
+            }
         }
     }
 
@@ -191,7 +203,10 @@ final class ZerosAhead {
     private void prepare(long limit) {
         long from = (end + PageCache.BLOCK - 1) / PageCache.BLOCK * PageCache.BLOCK;
         long until = Math.min(from + PageCache.BLOCK, limit);
-        if (nextBlock != null || until <= from || decidedUntil == Long.MAX_VALUE || !Zeros.BUFFER.hasRemaining()) {
+        if (nextBlock != null
+                || until <= from
+                || decidedUntil == Long.MAX_VALUE
+                || !Zeros.buffer().hasRemaining()) {
             return;
         }
         Block next = new Block(from, until);
@@ -226,12 +241,12 @@ final class ZerosAhead {
 
     private void write(long from, long to, long limit) {
         long until = Math.min(to, limit);
-        if (until <= decidedUntil || !Zeros.BUFFER.hasRemaining()) {
+        if (until <= decidedUntil || !Zeros.buffer().hasRemaining()) {
             return;
         }
         decidedUntil = until;
         try {
-            file.write(Zeros.BUFFER.duplicate().limit((int) (until - from)), from);
+            file.write(Zeros.buffer().duplicate().limit((int) (until - from)), from);
             zerosFrom = from == end ? zerosFrom : from;
             end = until;
         } catch (IOException e) {
@@ -241,7 +256,17 @@ final class ZerosAhead {
 
     /** A zero buffer shared by all segments. Empty if it could not be allocated. */
     private static final class Zeros {
-        static final ByteBuffer BUFFER = allocate();
+        private static volatile @Nullable ByteBuffer shared;
+
+        /** The JDK sleeps when direct memory is short, which in a class initializer would pin a virtual thread. */
+        static ByteBuffer buffer() {
+            ByteBuffer found = shared;
+            if (found == null) {
+                found = allocate();
+                shared = found;
+            }
+            return found;
+        }
 
         private static ByteBuffer allocate() {
             try {

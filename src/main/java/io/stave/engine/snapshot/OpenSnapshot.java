@@ -12,6 +12,7 @@ import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.PerThread;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.range.SortedKeys;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.RecordReader;
@@ -59,10 +60,12 @@ final class OpenSnapshot {
     private final Map<Segment, ReadableFile> segmentFiles = new ConcurrentHashMap<>();
     private final SortedKeys keys;
 
-    /** Creates the exception that explains why the snapshot ended; null while it is open. Written under this. */
+    /** Creates the exception that explains why the snapshot ended; null while it is open. Written under the mutex. */
     private volatile @Nullable Supplier<StaveException> ended;
 
-    // Guarded by this.
+    private final Mutex mutex = new Mutex();
+
+    // Guarded by the mutex.
     private final Set<Closeable> files = new HashSet<>();
 
     OpenSnapshot(Snapshots snapshots, SnapshotPoint point, SnapshotUndoLog undoLog, SortedKeys storeKeys) {
@@ -149,11 +152,14 @@ final class OpenSnapshot {
 
     /** Takes ownership of a cursor's file, to close it when the snapshot ends. */
     void opened(Closeable file) {
-        synchronized (this) {
+        mutex.lock();
+        try {
             if (ended == null) {
                 files.add(file);
                 return;
             }
+        } finally {
+            mutex.unlock();
         }
         close(file);
         ensureOpen();
@@ -161,8 +167,11 @@ final class OpenSnapshot {
 
     /** Closes a file registered with {@link #opened}. */
     void close(Closeable file) {
-        synchronized (this) {
+        mutex.lock();
+        try {
             files.remove(file);
+        } finally {
+            mutex.unlock();
         }
         try {
             file.close();
@@ -241,12 +250,15 @@ final class OpenSnapshot {
     /** Ends the snapshot and frees its resources. Returns false if it had already ended. Thread-safe. */
     boolean end(Supplier<StaveException> why) {
         Set<Closeable> open;
-        synchronized (this) {
+        mutex.lock();
+        try {
             if (ended != null) {
                 return false;
             }
             ended = why;
             open = new HashSet<>(files);
+        } finally {
+            mutex.unlock();
         }
         snapshots.ended(this);
         undoLog.close();

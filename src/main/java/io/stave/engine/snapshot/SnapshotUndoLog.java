@@ -3,6 +3,7 @@ package io.stave.engine.snapshot;
 import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.keydir.TableMemory;
+import io.stave.engine.lock.Mutex;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -46,10 +47,12 @@ final class SnapshotUndoLog {
     private final AtomicLong allocated = new AtomicLong();
     private final AtomicLong noted = new AtomicLong();
 
-    /** Created with the first entry, since that costs as much as a short scan. Written under this. */
+    /** Created with the first entry, since that costs as much as a short scan. Written under the mutex. */
     private volatile @Nullable CompactKeydir table;
 
-    // Guarded by this.
+    private final Mutex mutex = new Mutex();
+
+    // Guarded by the mutex.
     private boolean closed;
 
     SnapshotUndoLog(TableMemory memory, long limit) {
@@ -79,14 +82,19 @@ final class SnapshotUndoLog {
         (entries == null ? createTable() : entries).put(high, low, segment, offset, length, form, new Location());
     }
 
-    private synchronized CompactKeydir createTable() {
-        if (closed) {
-            throw new IllegalStateException("the undo log is closed");
+    private CompactKeydir createTable() {
+        mutex.lock();
+        try {
+            if (closed) {
+                throw new IllegalStateException("the undo log is closed");
+            }
+            if (table == null) {
+                table = new CompactKeydir(new Limited());
+            }
+            return table;
+        } finally {
+            mutex.unlock();
         }
-        if (table == null) {
-            table = new CompactKeydir(new Limited());
-        }
-        return table;
     }
 
     /** Looks up the entry of a key. */
@@ -126,10 +134,15 @@ final class SnapshotUndoLog {
     }
 
     /** Retires the memory; later calls may throw. */
-    synchronized void close() {
-        closed = true;
-        if (table != null) {
-            table.close();
+    void close() {
+        mutex.lock();
+        try {
+            closed = true;
+            if (table != null) {
+                table.close();
+            }
+        } finally {
+            mutex.unlock();
         }
     }
 

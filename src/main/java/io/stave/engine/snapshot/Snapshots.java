@@ -16,6 +16,7 @@ import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.range.SegmentFile;
 import io.stave.engine.range.SortedKeys;
 import io.stave.engine.read.BlobFiles;
@@ -41,11 +42,11 @@ import org.jspecify.annotations.Nullable;
  * long as a snapshot or {@link FilePin} needs them.
  *
  * <p><b>Consistency.</b> The write leader captures a snapshot's point in time between groups, so no write straddles it.
- * Two other operations are serialized with the capture by this object's lock: {@link #removing} an expired key, which
- * cursors could otherwise disagree about, and the {@link #release} of a file. Repointing by a merge needs no lock: the
- * listed segments are either its inputs or its outputs, and readers recognize a copy by its sequence.
+ * Two other operations are serialized with the capture by the mutex: {@link #removing} an expired key, which cursors
+ * could otherwise disagree about, and the {@link #release} of a file. Repointing by a merge needs no lock: the listed
+ * segments are either its inputs or its outputs, and readers recognize a copy by its sequence.
  *
- * <p><b>Locking.</b> The list of open snapshots is copy-on-write and is read without the lock, which guards the rest.
+ * <p><b>Locking.</b> The list of open snapshots is copy-on-write and is read without the mutex, which guards the rest.
  */
 public final class Snapshots {
 
@@ -68,7 +69,9 @@ public final class Snapshots {
     // Leader only.
     private final Location leaderLocation = new Location();
 
-    // Guarded by this.
+    private final Mutex mutex = new Mutex();
+
+    // Guarded by the mutex.
     private final Map<Long, Pin> pins = new HashMap<>();
     private final List<BlobPin> blobPins = new ArrayList<>();
     private final List<FilePin> filePins = new ArrayList<>();
@@ -138,17 +141,22 @@ public final class Snapshots {
         }
     }
 
-    private synchronized @Nullable OpenSnapshot capture(SnapshotUndoLog undoLog, SortedKeys storeKeys) {
-        if (closed) {
-            return null;
+    private @Nullable OpenSnapshot capture(SnapshotUndoLog undoLog, SortedKeys storeKeys) {
+        mutex.lock();
+        try {
+            if (closed) {
+                return null;
+            }
+            List<Segment> listed = segments.list();
+            SnapshotPoint point = SnapshotPoint.now(published, clock.now(), listed, reads.overlay());
+            OpenSnapshot snapshot = new OpenSnapshot(this, point, undoLog, storeKeys);
+            List<OpenSnapshot> more = new ArrayList<>(open);
+            more.add(snapshot);
+            open = List.copyOf(more);
+            return snapshot;
+        } finally {
+            mutex.unlock();
         }
-        List<Segment> listed = segments.list();
-        SnapshotPoint point = SnapshotPoint.now(published, clock.now(), listed, reads.overlay());
-        OpenSnapshot snapshot = new OpenSnapshot(this, point, undoLog, storeKeys);
-        List<OpenSnapshot> more = new ArrayList<>(open);
-        more.add(snapshot);
-        open = List.copyOf(more);
-        return snapshot;
     }
 
     /** Creates the visibility check for one cursor of this snapshot. */
@@ -208,35 +216,43 @@ public final class Snapshots {
      * Updates the undo logs and runs {@code removal}, which removes a key from the keydir if it is still at {@code at}.
      * Thread-safe.
      */
-    public synchronized boolean removing(long high, int low, Key key, Location at, BooleanSupplier removal) {
-        if (!open.isEmpty()) {
-            Location present = new Location();
-            int slot = epoch.enter();
-            try {
-                // The undo entry is correct even if the removal loses a race.
-                if (keydir.find(high, low, key, present)
-                        && present.segment == at.segment
-                        && present.offset == at.offset) {
-                    for (OpenSnapshot snapshot : open) {
-                        snapshot.remember(high, low, present, segments);
+    public boolean removing(long high, int low, Key key, Location at, BooleanSupplier removal) {
+        mutex.lock();
+        try {
+            if (!open.isEmpty()) {
+                Location present = new Location();
+                int slot = epoch.enter();
+                try {
+                    // The undo entry is correct even if the removal loses a race.
+                    if (keydir.find(high, low, key, present)
+                            && present.segment == at.segment
+                            && present.offset == at.offset) {
+                        for (OpenSnapshot snapshot : open) {
+                            snapshot.remember(high, low, present, segments);
+                        }
                     }
+                } finally {
+                    epoch.exit(slot);
                 }
-            } finally {
-                epoch.exit(slot);
             }
+            return removal.getAsBoolean();
+        } finally {
+            mutex.unlock();
         }
-        return removal.getAsBoolean();
     }
 
     // ---- files
 
     /** Deletes the files of a segment that is unreachable for store reads, as soon as no snapshot needs them. */
     public void release(Segment segment, Runnable delete) {
-        synchronized (this) {
+        mutex.lock();
+        try {
             if (isPinned(segment)) {
                 pins.put(segment.id(), new Pin(segment, delete));
                 return;
             }
+        } finally {
+            mutex.unlock();
         }
         delete.run();
     }
@@ -246,7 +262,8 @@ public final class Snapshots {
      * open it, and for all current snapshots and pins, which may refer to it.
      */
     public void releaseBlob(long bytes, Runnable delete) {
-        synchronized (this) {
+        mutex.lock();
+        try {
             Set<Object> keepers = Collections.newSetFromMap(new IdentityHashMap<>());
             keepers.addAll(open);
             keepers.addAll(filePins);
@@ -254,6 +271,8 @@ public final class Snapshots {
                 blobPins.add(new BlobPin(keepers, bytes, delete));
                 return;
             }
+        } finally {
+            mutex.unlock();
         }
         reclaimer.retire(delete);
     }
@@ -264,42 +283,56 @@ public final class Snapshots {
     }
 
     /** Pins the files of the current segments, or returns null if the store is closed. Must be called at a barrier. */
-    public synchronized @Nullable FilePin pin() {
-        if (closed) {
-            return null;
+    public @Nullable FilePin pin() {
+        mutex.lock();
+        try {
+            if (closed) {
+                return null;
+            }
+            List<Segment> withRecords = segments.list().stream()
+                    .filter(segment -> segment.length() > SegmentHeader.LENGTH)
+                    .toList();
+            FilePin pin = new FilePin(this, withRecords, published);
+            filePins.add(pin);
+            return pin;
+        } finally {
+            mutex.unlock();
         }
-        List<Segment> withRecords = segments.list().stream()
-                .filter(segment -> segment.length() > SegmentHeader.LENGTH)
-                .toList();
-        FilePin pin = new FilePin(this, withRecords, published);
-        filePins.add(pin);
-        return pin;
     }
 
     /** Called when a snapshot has ended. Files that only it needed are deleted in the background. */
     void ended(OpenSnapshot snapshot) {
-        synchronized (this) {
+        mutex.lock();
+        try {
             List<OpenSnapshot> fewer = new ArrayList<>(open);
             fewer.remove(snapshot);
             open = List.copyOf(fewer);
+        } finally {
+            mutex.unlock();
         }
         unpin(snapshot);
     }
 
     /** Called when a pin is closed, with the same effect. */
     void ended(FilePin pin) {
-        synchronized (this) {
+        mutex.lock();
+        try {
             filePins.remove(pin);
+        } finally {
+            mutex.unlock();
         }
         unpin(pin);
     }
 
     private void unpin(Object keeper) {
         List<Runnable> deletes = new ArrayList<>();
-        synchronized (this) {
+        mutex.lock();
+        try {
             pins.values().removeIf(pin -> !isPinned(pin.segment) && deletes.add(pin.delete));
             blobPins.forEach(pin -> pin.keepers.remove(keeper));
             blobPins.removeIf(pin -> pin.keepers.isEmpty() && deletes.add(pin.delete));
+        } finally {
+            mutex.unlock();
         }
         deletes.forEach(reclaimer::retire);
     }
@@ -307,9 +340,12 @@ public final class Snapshots {
     /** Ends all snapshots and rejects new ones. */
     public void close() {
         List<OpenSnapshot> left;
-        synchronized (this) {
+        mutex.lock();
+        try {
             closed = true;
             left = open;
+        } finally {
+            mutex.unlock();
         }
         left.forEach(snapshot -> snapshot.end(StoreClosedException::new));
     }
@@ -333,20 +369,35 @@ public final class Snapshots {
     }
 
     /** The total length of the segments kept only for snapshots and pins. */
-    public synchronized long pinnedBytes() {
-        return pins.values().stream().mapToLong(pin -> pin.segment.length()).sum();
+    public long pinnedBytes() {
+        mutex.lock();
+        try {
+            return pins.values().stream().mapToLong(pin -> pin.segment.length()).sum();
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** The total length of the blobs kept only for snapshots and pins. */
-    public synchronized long pinnedBlobBytes() {
-        return blobPins.stream().mapToLong(BlobPin::bytes).sum();
+    public long pinnedBlobBytes() {
+        mutex.lock();
+        try {
+            return blobPins.stream().mapToLong(BlobPin::bytes).sum();
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** The total length of the replaced segments that this snapshot holds, possibly along with others. */
-    public synchronized long pinnedBytes(OpenSnapshot snapshot) {
-        return pins.values().stream()
-                .filter(pin -> snapshot.point().covers(pin.segment))
-                .mapToLong(pin -> pin.segment.length())
-                .sum();
+    public long pinnedBytes(OpenSnapshot snapshot) {
+        mutex.lock();
+        try {
+            return pins.values().stream()
+                    .filter(pin -> snapshot.point().covers(pin.segment))
+                    .mapToLong(pin -> pin.segment.length())
+                    .sum();
+        } finally {
+            mutex.unlock();
+        }
     }
 }

@@ -17,6 +17,7 @@ import io.stave.engine.Engine;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
 import java.io.IOException;
@@ -254,7 +255,7 @@ class UploadFailureTest extends BlobStore {
                     && Thread.currentThread().getName().equals("uploader")) {
                 armed[0] = false;
                 closer.start();
-                while (closer.getState() != Thread.State.BLOCKED && closer.getState() != Thread.State.TERMINATED) {
+                while (!Background.isBlocked(closer) && closer.getState() != Thread.State.TERMINATED) {
                     Thread.onSpinWait();
                 }
                 throw new IOException("EIO");

@@ -300,7 +300,7 @@ class WorkerTest {
         Scheduler[] scheduler = new Scheduler[1];
         scheduler[0] = new Scheduler(body -> {
             if (Thread.currentThread().getName().equals("stave-timer")) {
-                locked.complete(Thread.holdsLock(scheduler[0]));
+                locked.complete(scheduler[0].mutex.isHeldByCurrentThread());
             }
             return new Thread(body);
         });

@@ -21,6 +21,7 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.TestSegments;
+import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.LogFile;
 import io.stave.engine.support.QuietLog;
@@ -197,7 +198,7 @@ class DiskSpaceTest {
         });
         space.round().deleteInput(input, () -> {
             deleter.start();
-            while (deleter.getState() != Thread.State.BLOCKED && deleter.isAlive()) {
+            while (!Background.isBlocked(deleter) && deleter.isAlive()) {
                 Thread.onSpinWait();
             }
             directory.usable(MERGE + 10_000);

@@ -165,7 +165,7 @@ class SnapshotInMergeTest {
             meanwhile.set(() -> {
                 merge.set(Background.run(() -> inline.merge(List.of(1L))));
                 Thread thread = merge.get().thread();
-                Background.await(() -> merge.get().done() || thread.getState() == Thread.State.BLOCKED);
+                Background.await(() -> merge.get().done() || Background.isBlocked(thread));
             });
             try (Snapshot snapshot = inline.snapshot()) {
                 assertEquals(List.of(1L), merge.get().join().inputs());

@@ -6,6 +6,7 @@ import io.stave.engine.io.MappedCopy;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.PerThread;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -49,6 +50,8 @@ public final class SortedHint implements AutoCloseable {
 
     /** The outlines by fence. Null if there was no memory for them, so that every seek verifies a whole block. */
     private final @Nullable ByteBuffer table;
+
+    private final Mutex mutex = new Mutex();
 
     private SortedHint(HintReader reader, HintIndex index, Mapping file, StoreDirectory memory) {
         this.name = reader.fileName();
@@ -213,10 +216,15 @@ public final class SortedHint implements AutoCloseable {
         }
     }
 
-    private synchronized void free() {
-        file.release();
-        if (tableMemory != null) {
-            tableMemory.release();
+    private void free() {
+        mutex.lock();
+        try {
+            file.release();
+            if (tableMemory != null) {
+                tableMemory.release();
+            }
+        } finally {
+            mutex.unlock();
         }
     }
 

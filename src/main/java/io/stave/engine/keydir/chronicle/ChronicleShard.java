@@ -3,8 +3,8 @@ package io.stave.engine.keydir.chronicle;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.keydir.RecordOrder;
+import io.stave.engine.lock.Mutex;
 import java.util.Objects;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +14,7 @@ final class ChronicleShard {
     /** The maximum number of times that a prematurely full map is doubled before the operation fails. */
     private static final int MAX_DOUBLINGS = 16;
 
-    private final ReentrantLock lock = new ReentrantLock();
+    private final Mutex lock = new Mutex();
     private final MapAllocator maps;
 
     // Written under the lock, read without it.

@@ -1,5 +1,6 @@
 package io.stave.engine.keydir.chronicle;
 
+import io.stave.engine.lock.Mutex;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
@@ -10,7 +11,9 @@ final class MapAllocator {
 
     private final Consumer<Runnable> retire;
 
-    // Guarded by this.
+    private final Mutex mutex = new Mutex();
+
+    // Guarded by the mutex.
     private final Set<OffHeapMap> open = Collections.newSetFromMap(new IdentityHashMap<>());
 
     MapAllocator(Consumer<Runnable> retire) {
@@ -19,8 +22,11 @@ final class MapAllocator {
 
     OffHeapMap make(MapCapacity plan) {
         OffHeapMap map = allocate(plan);
-        synchronized (this) {
+        mutex.lock();
+        try {
             open.add(map);
+        } finally {
+            mutex.unlock();
         }
         return map;
     }
@@ -43,10 +49,13 @@ final class MapAllocator {
 
     /** Frees a map that has no readers. */
     void free(OffHeapMap map) {
-        synchronized (this) {
+        mutex.lock();
+        try {
             if (!open.remove(map)) {
                 return;
             }
+        } finally {
+            mutex.unlock();
         }
         map.close();
     }
@@ -54,9 +63,12 @@ final class MapAllocator {
     /** Frees all maps. There must be no readers. */
     void close() {
         Set<OffHeapMap> left = Collections.newSetFromMap(new IdentityHashMap<>());
-        synchronized (this) {
+        mutex.lock();
+        try {
             left.addAll(open);
             open.clear();
+        } finally {
+            mutex.unlock();
         }
         left.forEach(OffHeapMap::close);
     }

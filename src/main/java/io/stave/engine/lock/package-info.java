@@ -1,0 +1,5 @@
+/** The lock that the engine uses instead of monitors. */
+@NullMarked
+package io.stave.engine.lock;
+
+import org.jspecify.annotations.NullMarked;
