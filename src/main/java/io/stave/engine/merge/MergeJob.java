@@ -1,9 +1,12 @@
 package io.stave.engine.merge;
 
+import io.stave.CorruptionException;
+import io.stave.StoreIOException;
 import io.stave.engine.common.Parallel;
 import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.segments.Segment;
@@ -19,6 +22,7 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One merge round: copies the surviving records of some sealed segments into new ones. Survivors are live records and
@@ -78,7 +82,16 @@ final class MergeJob {
 
     private TombstoneRule newRule() {
         Set<Long> ids = inputs.stream().map(Segment::id).collect(Collectors.toSet());
-        return new TombstoneRule(context.store().hash(), live, ids);
+        return new TombstoneRule(context.store().hash(), this::readKey, live, ids);
+    }
+
+    private byte @Nullable [] readKey(Segment input, int offset, int length) {
+        try {
+            KeyEntry record = context.store().reads().points().record(input, offset, length);
+            return record == null ? null : record.key();
+        } catch (CorruptionException | StoreIOException e) {
+            return null; // the copy meets the same failure, and excludes the input
+        }
     }
 
     private static boolean mayHoldShadows(Segment input) {

@@ -119,7 +119,7 @@ final class MergeWorker {
             if (record.tombstone() || record.hasExpiry()) {
                 hash(record);
                 if (mayShadow(record) || (record.expiry() <= context.now() && isCurrent(input, record))) {
-                    tombstones.consider(fingerprint.high, record.sequence());
+                    tombstones.consider(input, record, fingerprint.high);
                 }
             }
         });

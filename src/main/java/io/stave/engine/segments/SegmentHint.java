@@ -153,6 +153,13 @@ public final class SegmentHint {
         }
     }
 
+    /**
+     * Like {@link #sorted}, for one-off use that should leave no memory and no mapping behind. The caller closes it.
+     */
+    public @Nullable SortedHint openSorted() throws BadHintException {
+        return isReady() ? SortedHint.open(open(), directory) : null;
+    }
+
     /** Returns the entries from offset {@code from} on, in segment order. The caller closes the iterator. */
     public HintWalk walk(long from) throws BadHintException {
         return open().walk(from);

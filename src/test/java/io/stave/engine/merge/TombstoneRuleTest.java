@@ -4,8 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.MergePolicy;
+import io.stave.Options;
+import io.stave.Stave;
+import io.stave.engine.Engine;
 import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.hint.KeyFilter;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyHash;
@@ -13,9 +20,15 @@ import io.stave.engine.segments.HintBuilder;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.support.LogFile;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Tests when a merge may drop a tombstone (I6). */
@@ -24,6 +37,26 @@ class TombstoneRuleTest {
     private static final KeyHash HASH = new KeyHash(1, 2);
 
     private final SimulatedDirectory directory = new SimulatedDirectory();
+
+    /** The keys of the considered tombstones. Their index serves as the offset. */
+    private final List<byte @Nullable []> keys = new ArrayList<>();
+
+    private final Segment input = segment(new LogFile(999, 1).sealed());
+
+    private void consider(TombstoneRule rule, String key, long sequence) {
+        byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
+        ByteBuffer record =
+                ByteBuffer.allocate(RecordFormat.length(bytes.length, 0, false)).order(ByteOrder.LITTLE_ENDIAN);
+        RecordFormat.putHeader(record, 0, RecordFormat.TOMBSTONE, 0, sequence, bytes.length, 0);
+        RecordCursor cursor = new RecordCursor();
+        cursor.set(record, 0, keys.size(), record.capacity());
+        keys.add(bytes);
+        rule.consider(input, cursor, fingerprint(key));
+    }
+
+    private byte @Nullable [] readKey(Segment from, int offset, int length) {
+        return keys.get(offset);
+    }
 
     private static long fingerprint(String key) {
         byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
@@ -45,8 +78,8 @@ class TombstoneRuleTest {
     }
 
     private boolean mustKeep(List<Segment> live, Set<Long> inputs, String key, long sequence) {
-        TombstoneRule rule = new TombstoneRule(HASH, live, inputs);
-        rule.consider(fingerprint(key), sequence);
+        TombstoneRule rule = new TombstoneRule(HASH, this::readKey, live, inputs);
+        consider(rule, key, sequence);
         rule.evaluate();
         return rule.mustKeep(sequence);
     }
@@ -134,11 +167,11 @@ class TombstoneRuleTest {
     void eachTombstoneIsEvaluatedByItsKeyAndSequence() throws IOException {
         Segment first = sealed(new LogFile(1, 1).put(1, "a", "1"));
         Segment second = sealed(new LogFile(2, 10).put(10, "b", "1"));
-        TombstoneRule rule = new TombstoneRule(HASH, List.of(first, second), Set.of());
-        rule.consider(fingerprint("b"), 5); // only a newer segment holds "b"
-        rule.consider(fingerprint("a"), 20);
-        rule.consider(fingerprint("c"), 4);
-        rule.consider(fingerprint("b"), 19);
+        TombstoneRule rule = new TombstoneRule(HASH, this::readKey, List.of(first, second), Set.of());
+        consider(rule, "b", 5); // only a newer segment holds "b"
+        consider(rule, "a", 20);
+        consider(rule, "c", 4);
+        consider(rule, "b", 19);
         rule.evaluate();
         assertFalse(rule.mustKeep(5));
         assertTrue(rule.mustKeep(20));
@@ -148,8 +181,8 @@ class TombstoneRuleTest {
 
     @Test
     void tombstoneIsKeptUntilProvenObsolete() throws IOException {
-        TombstoneRule rule = new TombstoneRule(HASH, List.of(), Set.of());
-        rule.consider(fingerprint("a"), 3);
+        TombstoneRule rule = new TombstoneRule(HASH, this::readKey, List.of(), Set.of());
+        consider(rule, "a", 3);
         assertTrue(rule.mustKeep(3), "the tombstone has not been evaluated yet");
         rule.evaluate();
         assertFalse(rule.mustKeep(3));
@@ -161,9 +194,9 @@ class TombstoneRuleTest {
     @Test
     void tombstonesOverTheLimitAreKeptAndReported() throws IOException {
         Segment older = sealed(new LogFile(1, 1).put(1, "key 7", "1"));
-        TombstoneRule rule = new TombstoneRule(HASH, List.of(older), Set.of(), 3000);
+        TombstoneRule rule = new TombstoneRule(HASH, this::readKey, List.of(older), Set.of(), 3000);
         for (int i = 0; i < 3001; i++) {
-            rule.consider(fingerprint("key " + i), 10 + i);
+            consider(rule, "key " + i, 10 + i);
         }
         rule.evaluate();
         assertFalse(rule.complete());
@@ -172,22 +205,94 @@ class TombstoneRuleTest {
         long kept = java.util.stream.LongStream.range(10, 10 + 3000)
                 .filter(rule::mustKeep)
                 .count();
-        assertTrue(kept < 100, kept + " kept, some due to Bloom filter false positives");
+        assertEquals(1, kept);
+    }
+
+    @Test
+    void filterThatMatchesByChanceKeepsNoTombstone() throws IOException {
+        Segment older = sealed(manyKeys());
+        TombstoneRule rule = new TombstoneRule(HASH, this::readKey, List.of(older), Set.of());
+        consider(rule, falseMatch(older), 5000);
+        for (int i = 0; i < 1000; i++) {
+            consider(rule, "key " + i + " of many", 5001 + i);
+        }
+        rule.evaluate();
+        assertFalse(rule.mustKeep(5000));
+        assertEquals(1000, rule.kept());
+    }
+
+    @Test
+    void matchStandsIfTheHintsEntriesAreCorrupt() throws IOException {
+        Segment older = sealed(manyKeys());
+        String key = falseMatch(older);
+        byte[] hint = directory.content(HintFile.name(1));
+        hint[new String(hint, StandardCharsets.ISO_8859_1).indexOf("key 95 of many")] ^= 1;
+        directory.damage(HintFile.name(1), hint);
+        assertFalse(mustKeep(List.of(older), Set.of(), "no match", 5000), "the filter is intact");
+        assertTrue(mustKeep(List.of(older), Set.of(), key, 5000));
+        assertTrue(mustKeep(List.of(older), Set.of(), "key 95 of many", 5000));
+    }
+
+    @Test
+    void matchStandsIfTheKeyCannotBeRead() throws IOException {
+        Segment older = sealed(manyKeys());
+        TombstoneRule rule = new TombstoneRule(HASH, this::readKey, List.of(older), Set.of());
+        consider(rule, falseMatch(older), 5000);
+        keys.set(0, null);
+        rule.evaluate();
+        assertTrue(rule.mustKeep(5000));
+    }
+
+    @Test
+    void fullMergeOfManySegmentsLeavesOnlyNeededTombstones() {
+        Options options = Options.defaults().mergePolicy(MergePolicy.manual()).segmentLength(4096);
+        try (Stave store = Engine.open(directory, options, true)) {
+            for (int i = 0; i < 2000; i++) {
+                store.put(("document " + i).getBytes(StandardCharsets.UTF_8), new byte[100]);
+            }
+            store.merge();
+            for (int i = 0; i < 500; i++) {
+                byte[] job = ("document " + i + " job").getBytes(StandardCharsets.UTF_8);
+                store.put(job, new byte[1]);
+                store.delete(job);
+            }
+            store.merge();
+            assertTrue(store.stats().segments().size() > 50);
+            assertEquals(0, store.stats().space().tombstoneBytes());
+        }
+    }
+
+    private static LogFile manyKeys() {
+        LogFile file = new LogFile(1, 1);
+        for (int i = 0; i < 1000; i++) {
+            file.put(1 + i, "key " + i + " of many", "");
+        }
+        return file;
+    }
+
+    /** Returns an absent key that passes the filter, and extends a present one. */
+    private static String falseMatch(Segment segment) {
+        KeyFilter filter = Objects.requireNonNull(segment.hint().filter(HASH));
+        return IntStream.range(0, 200_000)
+                .mapToObj(i -> "key 95 of many" + i)
+                .filter(key -> filter.mayContain(fingerprint(key)))
+                .findFirst()
+                .orElseThrow();
     }
 
     @Test
     void bloomFilterIsReadOnceAndOnlyIfNeeded() throws IOException {
         Segment older = sealed(new LogFile(1, 1).put(1, "a", "1"));
         Segment younger = sealed(new LogFile(2, 100).put(100, "a", "1"));
-        TombstoneRule rule = new TombstoneRule(HASH, List.of(older, younger), Set.of());
+        TombstoneRule rule = new TombstoneRule(HASH, this::readKey, List.of(older, younger), Set.of());
         for (int i = 0; i < 10; i++) {
-            rule.consider(fingerprint("key " + i), 10 + i);
+            consider(rule, "key " + i, 10 + i);
         }
         long before = directory.calls();
         rule.evaluate();
         long forOne = directory.calls() - before;
-        TombstoneRule of = new TombstoneRule(HASH, List.of(older), Set.of());
-        of.consider(fingerprint("key 1"), 10);
+        TombstoneRule of = new TombstoneRule(HASH, this::readKey, List.of(older), Set.of());
+        consider(of, "key 1", 10);
         before = directory.calls();
         of.evaluate();
         assertEquals(directory.calls() - before, forOne);
