@@ -44,7 +44,6 @@ final class Stripe {
         }
     }
 
-    /** Not a lock, since a resize maps memory and a visitor may read files. */
     final Mutex lock = new Mutex();
 
     private final TableMemory memory;

@@ -356,8 +356,7 @@ public final class PointReads {
     public @Nullable ObservedVersion head(Segment segment, int offset, int length, KeyBytes key) {
         int slot = epoch.enter();
         try {
-            Segment found = path.view().segments().unreplaced(segment.handle());
-            return found == null ? null : heads.read(found, offset, length, key);
+            return path.view().segments().isUnreplaced(segment) ? heads.read(segment, offset, length, key) : null;
         } finally {
             epoch.exit(slot);
         }
