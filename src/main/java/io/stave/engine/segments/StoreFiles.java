@@ -6,6 +6,7 @@ import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
+import java.util.regex.Pattern;
 
 /** Classifies the file names in a store directory, to decide which unlisted files may be deleted. */
 public final class StoreFiles {
@@ -27,6 +28,10 @@ public final class StoreFiles {
 
     /** The subdirectory in which a repair keeps the files that it replaces. */
     public static final String QUARANTINE = "quarantine";
+
+    private static final Pattern HINT = Pattern.compile("[0-9a-f]{16}\\.hint");
+    private static final Pattern TEMPORARY =
+            Pattern.compile("([0-9a-f]{16}\\.(seg|hint|blob)|keydir-[0-9a-f]{2}\\.table|memory-.*)\\.tmp");
 
     private StoreFiles() {}
 
@@ -57,7 +62,7 @@ public final class StoreFiles {
 
     /** Whether this is the name of a segment or a hint. */
     static boolean isData(String name) {
-        return SegmentNames.parse(name).isPresent() || name.matches("[0-9a-f]{16}\\.hint");
+        return SegmentNames.parse(name).isPresent() || HINT.matcher(name).matches();
     }
 
     /**
@@ -71,8 +76,6 @@ public final class StoreFiles {
                 || name.equals(CHECKPOINT_UPDATE)
                 || name.equals(OLD_KEYDIR)
                 || name.equals(CHECKPOINT)
-                || name.matches("[0-9a-f]{16}\\.(seg|hint|blob)\\.tmp")
-                || name.matches("keydir-[0-9a-f]{2}\\.table\\.tmp")
-                || name.matches("memory-.*\\.tmp");
+                || TEMPORARY.matcher(name).matches();
     }
 }
