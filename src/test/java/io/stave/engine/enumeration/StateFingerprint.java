@@ -7,7 +7,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /**
- * The identity of a crash state: the SHA-256 of all file names and contents, and the clock time.
+ * The identity of a crash state: the MD5 of all file names and contents, and the clock time.
  *
  * <p>The content of {@code OWNER} is excluded. An open does not depend on it, it holds the time of day, and it is never
  * synced, so including it would duplicate every state.
@@ -35,7 +35,7 @@ record StateFingerprint(long first, long second, long now) {
 
     private static MessageDigest digest() {
         try {
-            return MessageDigest.getInstance("SHA-256");
+            return MessageDigest.getInstance("MD5");
         } catch (NoSuchAlgorithmException e) {
             throw new AssertionError(e);
         }

@@ -57,8 +57,12 @@ class HeapMemory implements TableMemory {
     }
 
     static void poison(ByteBuffer table) {
-        for (int i = 0; i + Integer.BYTES <= table.capacity(); i += Integer.BYTES) {
-            table.putInt(i, 0xDEADBEEF);
+        int length = table.capacity() / Integer.BYTES * Integer.BYTES;
+        if (length > 0) {
+            table.putInt(0, 0xDEADBEEF);
+        }
+        for (int filled = Integer.BYTES; filled < length; filled *= 2) {
+            table.put(filled, table, 0, Math.min(filled, length - filled));
         }
     }
 

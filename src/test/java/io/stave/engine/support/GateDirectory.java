@@ -317,7 +317,9 @@ public final class GateDirectory implements StoreDirectory {
         @Override
         public void overwrite(ByteBuffer source, long position) throws IOException {
             synchronized (written) {
-                int hole = written.nextClearBit((int) position);
+                // Searching the whole set would make a test with many small writes quadratic.
+                int from = (int) position;
+                int hole = from + written.get(from, from + source.remaining()).nextClearBit(0);
                 if (hole < position + source.remaining()) {
                     throw new AssertionError(
                             name() + ": disk space may not be allocated for the mapped write at offset " + hole);
