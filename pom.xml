@@ -43,33 +43,21 @@
     <spring-boot.version>4.2.0</spring-boot.version>
     <vertx.version>5.2.3</vertx.version>
 
-    <!-- The profile "checks" overrides these. It has its own output directory, or Maven would find the classes of an
-         unchecked build up to date and skip Error Prone. -->
-    <stave.classes>unchecked-classes</stave.classes>
+    <!-- The profile "checks" has its own output directory, or Maven would find the classes of an unchecked build up to
+         date and skip Error Prone. -->
+    <stave.classes>classes</stave.classes>
     <maven.compiler.showWarnings>false</maven.compiler.showWarnings>
     <stave.test.phase>none</stave.test.phase>
 
-    <!-- The tests of a plain "mvn verify", which has a budget of five minutes on two cores. -Dlong runs all tests. -->
-    <stave.tests>
-      <!-- The library and the command line, except for memory exhaustion and the slowest classes. -->
-      io/stave/*Test, io/stave/engine/**/*Test, io/stave/cache/*Test, io/stave/metrics/*Test, io/stave/spring/*Test,
-      io/stave/cli/**/*Test, io/stave/docs/*Test, io/stave/crash/byteman/*Test, io/stave/crashtest/*Test, **/*Properties,
-      !**/DirectMemoryTest, !**/MemoryFailureTest, !**/SnapshotLimitsTest, !**/FullDiskTest, !**/RealDamageTest,
-      !**/StatsFileTest, !**/KeyDirectoryProperties, !**/DeadRangeProperties, !**/ArgumentDecoderTest, !**/ConcurrentWriterTest,
-      !**/LargeValuesTest, !**/TourTest, !**/TourProcessTest,
-      <!-- The server's quickest tests. -->
-      io/stave/server/*Test, io/stave/server/service/*Test, io/stave/server/util/*Test, io/stave/server/metrics/*Test,
-      io/stave/server/replica/**/*Test, io/stave/server/redis/commands/*Test, io/stave/server/redis/resp/*Test,
-      **/HttpFrontEndTest, **/GrpcTest, **/RedisClientsTest, **/ExposureCheckTest, !**/ReplicaChangesTest,
-      <!-- A sample of simulated and real clusters. -->
-      **/SimulationTest, **/RedisClusterTest, **/NodeLossTest
-    </stave.tests>
-    <stave.crash.tests>**/KillCrashIT, **/RulesCrashIT, **/BytemanCrashIT, **/*JarsIT</stave.crash.tests>
-    <!-- The runs in specially configured JVMs need -Dlong or -Dproof. -->
+    <!-- -Dlong adds the tests tagged "long", and the runs in specially configured JVMs. -Dchecks adds those tagged "checks". -->
+    <excludedGroups>long, checks</excludedGroups>
     <stave.chronicle.skip>true</stave.chronicle.skip>
     <stave.lincheck.skip>true</stave.lincheck.skip>
     <stave.direct.skip>true</stave.direct.skip>
-    <excludedGroups>long</excludedGroups>
+    <!-- Seeds the randomized tests. If it is empty, each takes a fresh seed, and prints it when it fails. -->
+    <stave.test.seed>1</stave.test.seed>
+    <!-- Tests provoke errors, and the log of a passing run would look like a failure. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- The number of random histories that each model-based property tries. -->
     <jqwik.tries.default>5</jqwik.tries.default>
 
@@ -231,6 +219,36 @@
           <artifactId>maven-site-plugin</artifactId>
           <version>3.21.0</version>
         </plugin>
+        <plugin>
+          <groupId>com.diffplug.spotless</groupId>
+          <artifactId>spotless-maven-plugin</artifactId>
+          <version>3.0.0</version>
+          <configuration>
+            <java>
+              <includes>
+                <include>src/*/java/**/*.java</include>
+              </includes>
+              <palantirJavaFormat>
+                <version>2.80.0</version>
+                <formatJavadoc>true</formatJavadoc>
+              </palantirJavaFormat>
+              <removeUnusedImports/>
+            </java>
+          </configuration>
+        </plugin>
+        <plugin>
+          <artifactId>maven-javadoc-plugin</artifactId>
+          <version>3.12.0</version>
+          <configuration>
+            <doclint>all,-missing</doclint>
+            <failOnWarnings>true</failOnWarnings>
+            <quiet>true</quiet>
+            <sourceFileExcludes>io/stave/cli/**,io/stave/crashtest/**,io/stave/server/**</sourceFileExcludes>
+            <!-- See the compiler arguments. -->
+            <additionalOptions>--add-reads io.stave=ALL-UNNAMED</additionalOptions>
+            <notimestamp>true</notimestamp>
+          </configuration>
+        </plugin>
       </plugins>
     </pluginManagement>
 
@@ -297,7 +315,7 @@
         </executions>
       </plugin>
 
-      <!-- Unit tests. The profile "checks" sets their phase. -->
+      <!-- Unit tests. The profile "tests" sets their phase. -->
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.4</version>
@@ -311,10 +329,13 @@
           <forkedProcessTimeoutInSeconds>${stave.test.seconds}</forkedProcessTimeoutInSeconds>
           <systemPropertyVariables>
             <jqwik.tries.default>${jqwik.tries.default}</jqwik.tries.default>
+            <stave.crash.seed>${stave.test.seed}</stave.crash.seed>
             <stave.test.fork>0${surefire.forkNumber}</stave.test.fork>
           </systemPropertyVariables>
-          <includes>${stave.tests}</includes>
-          <excludes>**/*LincheckTest</excludes>
+          <includes>**/*Test, **/*Properties</includes>
+          <!-- These run only in the executions "lincheck" and "chronicle". -->
+          <excludes>**/*LincheckTest, **/ChronicleKeydirTest, **/OffHeapMapTest, **/KeydirSwitchTest,
+            **/KeydirCrashStatesTest, **/FingerprintCollisionsTest</excludes>
         </configuration>
         <executions>
           <execution>
@@ -644,8 +665,8 @@
       </dependencies>
     </profile>
     <profile>
-      <!-- Tests and static checks. -Dmaven.test.skip=true neither downloads nor runs them. -->
-      <id>checks</id>
+      <!-- -Dmaven.test.skip=true neither downloads what tests need nor runs them. -->
+      <id>tests</id>
       <activation>
         <property>
           <name>maven.test.skip</name>
@@ -653,8 +674,6 @@
         </property>
       </activation>
       <properties>
-        <stave.classes>classes</stave.classes>
-        <maven.compiler.showWarnings>true</maven.compiler.showWarnings>
         <stave.test.phase>test</stave.test.phase>
       </properties>
       <dependencies>
@@ -790,33 +809,6 @@
             <artifactId>maven-compiler-plugin</artifactId>
             <executions>
               <execution>
-                <id>default-compile</id>
-                <configuration>
-                  <compilerArgs combine.children="append">
-                    <arg>-XDcompilePolicy=simple</arg>
-                    <arg>--should-stop=ifError=FLOW</arg>
-                    <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                    <!-- The lint "exports" would demand that users compile against JSpecify too. -->
-                    <arg>-Xlint:all,-exports,-requires-automatic</arg>
-                    <!-- io.stave.server.grpc is generated by protoc. -->
-                    <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.stave -XepOpt:NullAway:UnannotatedSubPackages=io.stave.server.grpc</arg>
-                  </compilerArgs>
-                  <annotationProcessorPaths>
-                    <path>
-                      <groupId>com.google.errorprone</groupId>
-                      <artifactId>error_prone_core</artifactId>
-                      <!-- The last version that runs on JDK 17. -->
-                      <version>2.42.0</version>
-                    </path>
-                    <path>
-                      <groupId>com.uber.nullaway</groupId>
-                      <artifactId>nullaway</artifactId>
-                      <version>0.12.10</version>
-                    </path>
-                  </annotationProcessorPaths>
-                </configuration>
-              </execution>
-              <execution>
                 <!-- Tests run on the class path, as most programs do. -->
                 <id>default-testCompile</id>
                 <configuration>
@@ -867,7 +859,10 @@
               <classesDirectory>${project.build.outputDirectory}</classesDirectory>
               <useModulePath>false</useModulePath>
               <forkedProcessTimeoutInSeconds>${stave.test.seconds}</forkedProcessTimeoutInSeconds>
-              <includes>${stave.crash.tests}</includes>
+              <systemPropertyVariables>
+                <stave.crash.seed>${stave.test.seed}</stave.crash.seed>
+              </systemPropertyVariables>
+              <includes>**/*IT</includes>
             </configuration>
             <executions>
               <execution>
@@ -926,23 +921,69 @@
               </execution>
             </executions>
           </plugin>
-
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- mvn verify -Dchecks: also the formatter, javac's lints, Error Prone, NullAway, the architecture rules and Javadoc. -->
+      <id>checks</id>
+      <activation>
+        <property>
+          <name>checks</name>
+        </property>
+      </activation>
+      <properties>
+        <stave.classes>checked-classes</stave.classes>
+        <maven.compiler.showWarnings>true</maven.compiler.showWarnings>
+        <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
+        <excludedGroups>long</excludedGroups>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                    <!-- The lint "exports" would demand that users compile against JSpecify too. -->
+                    <arg>-Xlint:all,-exports,-requires-automatic</arg>
+                    <!-- io.stave.server.grpc is generated by protoc. -->
+                    <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.stave -XepOpt:NullAway:UnannotatedSubPackages=io.stave.server.grpc</arg>
+                  </compilerArgs>
+                  <annotationProcessorPaths>
+                    <path>
+                      <groupId>com.google.errorprone</groupId>
+                      <artifactId>error_prone_core</artifactId>
+                      <!-- The last version that runs on JDK 17. -->
+                      <version>2.42.0</version>
+                    </path>
+                    <path>
+                      <groupId>com.uber.nullaway</groupId>
+                      <artifactId>nullaway</artifactId>
+                      <version>0.12.10</version>
+                    </path>
+                  </annotationProcessorPaths>
+                </configuration>
+              </execution>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs>
+                    <!-- Tests close resources early on purpose, serialize nothing across versions, and implement JRaft's overloads. -->
+                    <arg>-Xlint:all,-path,-try,-serial,-overloads</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
             <artifactId>spotless-maven-plugin</artifactId>
-            <version>3.0.0</version>
-            <configuration>
-              <java>
-                <includes>
-                  <include>src/*/java/**/*.java</include>
-                </includes>
-                <palantirJavaFormat>
-                  <version>2.80.0</version>
-                  <formatJavadoc>true</formatJavadoc>
-                </palantirJavaFormat>
-                <removeUnusedImports/>
-              </java>
-            </configuration>
             <executions>
               <execution>
                 <goals>
@@ -951,19 +992,8 @@
               </execution>
             </executions>
           </plugin>
-
           <plugin>
             <artifactId>maven-javadoc-plugin</artifactId>
-            <version>3.12.0</version>
-            <configuration>
-              <doclint>all,-missing</doclint>
-              <failOnWarnings>true</failOnWarnings>
-              <quiet>true</quiet>
-              <sourceFileExcludes>io/stave/cli/**,io/stave/crashtest/**,io/stave/server/**</sourceFileExcludes>
-              <!-- See the compiler arguments. -->
-              <additionalOptions>--add-reads io.stave=ALL-UNNAMED</additionalOptions>
-              <notimestamp>true</notimestamp>
-            </configuration>
             <executions>
               <execution>
                 <phase>verify</phase>
@@ -977,7 +1007,7 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn verify -Dlong: all tests, with the default number of random cases. -->
+      <!-- mvn verify -Dlong: all tests and every Byteman rule, with the default number of random cases. -->
       <id>long</id>
       <activation>
         <property>
@@ -986,15 +1016,26 @@
       </activation>
       <properties>
         <excludedGroups/>
-        <stave.tests>**/*Test, **/*Properties</stave.tests>
-        <stave.crash.tests>**/*IT</stave.crash.tests>
         <stave.chronicle.skip>false</stave.chronicle.skip>
         <stave.lincheck.skip>false</stave.lincheck.skip>
         <stave.direct.skip>false</stave.direct.skip>
       </properties>
     </profile>
     <profile>
-      <!-- mvn verify -Dproof=quick or whole: only the tests tagged "proof" or "long", with many more cases. -->
+      <!-- mvn test -Dtest=CLASS: the whole class, whatever its tags, with its output. -->
+      <id>named-test</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups/>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn verify -Dproof=quick or whole: only the tests tagged "proof", with many more cases. -->
       <id>proof</id>
       <activation>
         <property>
@@ -1002,17 +1043,13 @@
         </property>
       </activation>
       <properties>
-        <groups>proof | long</groups>
+        <groups>proof</groups>
         <excludedGroups/>
-        <stave.tests>**/*Test, **/*Properties</stave.tests>
-        <stave.crash.tests>**/*IT</stave.crash.tests>
         <stave.chronicle.skip>false</stave.chronicle.skip>
         <stave.lincheck.skip>false</stave.lincheck.skip>
         <stave.direct.skip>false</stave.direct.skip>
         <stave.test.jit/>
-        <!-- The default build covers these. -->
-        <spotless.check.skip>true</spotless.check.skip>
-        <maven.javadoc.skip>true</maven.javadoc.skip>
+        <stave.test.seed/>
         <jqwik.tries.default>15</jqwik.tries.default>
       </properties>
     </profile>
@@ -1042,8 +1079,8 @@
         <stave.test.phase>none</stave.test.phase>
         <excludedGroups/>
         <stave.test.seconds>0</stave.test.seconds>
-        <spotless.check.skip>true</spotless.check.skip>
-        <maven.javadoc.skip>true</maven.javadoc.skip>
+        <stave.test.seed/>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
       </properties>
     </profile>
     <profile>
@@ -1057,9 +1094,9 @@
       <properties>
         <it.test>BytemanCrashIT</it.test>
         <stave.test.phase>none</stave.test.phase>
+        <stave.test.seed/>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
         <assembly.skipAssembly>true</assembly.skipAssembly>
-        <spotless.check.skip>true</spotless.check.skip>
-        <maven.javadoc.skip>true</maven.javadoc.skip>
       </properties>
     </profile>
     <profile>
@@ -1078,6 +1115,10 @@
                 <configuration>
                   <rules>
                     <requireReleaseVersion/>
+                    <requireProperty>
+                      <property>checks</property>
+                      <message>add -Dchecks, which builds the Javadoc jar</message>
+                    </requireProperty>
                     <requireProperty>
                       <property>project.url</property>
                       <regex>https://.+</regex>

@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -45,6 +46,7 @@ import org.junit.jupiter.api.Test;
  *
  * API, adapters and engine make up the library jar. The crash test kit uses only the API, and nothing uses it.
  */
+@Tag("checks")
 class ArchitectureTest {
     private static final DescribedPredicate<JavaClass> API = resideInAPackage("io.stave");
     private static final DescribedPredicate<JavaClass> ADAPTERS =

@@ -33,6 +33,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import org.agrona.CloseHelper;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -200,6 +201,7 @@ class CompressionRequirementsTest {
         assertTrue(message.contains("Permission denied") && message.contains("ZstdTempFolder"), message);
     }
 
+    @Tag("long")
     @ParameterizedTest
     @ValueSource(strings = {"onlyCompressedReadsFail", "firstReadUsesTheReserve", "smallReserveIsKeptForDeletes"})
     void withoutRoomForTheNativeLibrary(String scenario) throws Exception {

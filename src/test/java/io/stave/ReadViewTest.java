@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -123,12 +124,14 @@ class ReadViewTest {
         assertThrows(IllegalArgumentException.class, () -> view.space(""));
     }
 
+    @Tag("long")
     @Test
     void indexQueriesNeverSeeAWrongOrderUnderConcurrentWrites() {
         AtomicBoolean stop = new AtomicBoolean();
         AtomicInteger moves = new AtomicInteger();
+        AtomicInteger seeds = new AtomicInteger();
         Runnable mover = () -> {
-            Random random = new Random();
+            Random random = new Random(seeds.incrementAndGet());
             try {
                 while (!stop.get()) {
                     save(random.nextInt(ORDERS), CUSTOMERS.get(random.nextInt(CUSTOMERS.size())));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.stave.engine.io.ChildJvm;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.condition.JRE;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
  * No call may pin a virtual thread to its carrier. Monitors pin only before Java 24, so Java 21 is the strictest
  * runtime. {@link ArchitectureTest} has the static rules.
  */
+@Tag("long")
 @EnabledForJreRange(min = JRE.JAVA_21, disabledReason = "virtual threads need Java 21")
 class VirtualThreadsTest {
 

@@ -11,10 +11,12 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that read-only commands never fail while a writer appends, rolls, merges and deletes segments. */
+@Tag("long")
 class ConcurrentWriterTest {
 
     private static final int ROUNDS = 6;

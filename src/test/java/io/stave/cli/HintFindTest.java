@@ -18,6 +18,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -47,6 +48,7 @@ class HintFindTest {
         assertTrue(json.matches(".*\"winner\":\\{[^}]*\"version\":" + version + ",.*"), json);
     }
 
+    @Tag("long")
     @Test
     void hintFindAgreesWithStoreAfterOverwritesDeletesAndMerges() {
         Random random = new Random(1);

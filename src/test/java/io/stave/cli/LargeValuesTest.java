@@ -18,10 +18,12 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how the inspection commands report blobs. Here, values over 1,000 bytes are blobs, with 512-byte chunks. */
+@Tag("long")
 class LargeValuesTest {
 
     private static final int HEADER = 64;

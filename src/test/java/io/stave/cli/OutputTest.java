@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -76,6 +77,7 @@ class OutputTest {
                 }));
     }
 
+    @Tag("long")
     @Test
     @EnabledOnOs(OS.LINUX)
     void realProcessFailsIfOutputDiskIsFull() throws Exception {

@@ -14,6 +14,7 @@ import java.util.jar.JarFile;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +50,7 @@ class CrashTestJarsIT {
         assertTrue(Files.exists(Path.of(kept, "store", "MANIFEST")), output);
     }
 
+    @Tag("long")
     @Test
     void transactionPasses() throws Exception {
         String fixed = example.replaceFirst(
@@ -91,7 +93,14 @@ class CrashTestJarsIT {
         Path file = Files.writeString(project.resolve("OrdersTest.java"), source + LAUNCHER);
         assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, "-cp", classPath, file.toString()));
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        Process process = new ProcessBuilder(java, "-cp", classPath, "-Dbyteman=" + faults, "Launcher")
+        Process process = new ProcessBuilder(
+                        java,
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        classPath,
+                        "-Dbyteman=" + faults,
+                        "-Dstave.crash.seed=" + System.getProperty("stave.crash.seed", ""),
+                        "Launcher")
                 .directory(project.toFile())
                 .redirectErrorStream(true)
                 .start();

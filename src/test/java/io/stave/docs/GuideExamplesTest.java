@@ -7,6 +7,7 @@ import io.stave.docs.Pages.Block;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -138,6 +139,7 @@ class GuideExamplesTest {
             }
             """;
 
+    @Tag("long")
     @Test
     void springExamplesWorkInASpringBootApplication(@TempDir Path directory) throws Exception {
         String examples = Pages.page("docs/GUIDE.md").blocks("java").stream()

@@ -130,7 +130,7 @@ class PagesTest {
                 }
                 ours++;
                 for (String member : type.group(2).split("[.#]")) {
-                    if (!source.matches("(?s).*\\b" + member + "\\b.*")) {
+                    if (!Pattern.compile("\\b" + member + "\\b").matcher(source).find()) {
                         unknown.add(page + ": " + code + ", which has no " + member);
                     }
                 }

@@ -23,6 +23,7 @@ class CloseRacesTest {
     @TempDir
     Path path;
 
+    @Tag("long")
     @Test
     void closeIsSafeDuringReadsWritesAndMerges() throws Exception {
         run(Path.of(System.getProperty("java.home")));

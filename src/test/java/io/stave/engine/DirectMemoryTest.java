@@ -28,10 +28,12 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs stores in a JVM that has little direct memory and cannot trigger a garbage collection to reclaim it. */
+@Tag("long")
 class DirectMemoryTest {
 
     private static final Options OPTIONS = Options.defaults()

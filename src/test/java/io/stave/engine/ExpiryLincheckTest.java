@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>As in {@link StoreLincheckTest}, only stress mode is used, and all invocations share one store.
  */
+@Tag("proof")
 @Param(name = "key", gen = IntGen.class, conf = "0:1")
 @Param(name = "value", gen = IntGen.class, conf = "1:4")
 @Param(name = "tick", gen = IntGen.class, conf = "1:3")

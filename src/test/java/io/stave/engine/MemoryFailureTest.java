@@ -22,12 +22,14 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests off-heap allocation failures: they cause a typed exception where the memory is required, and no error where it
  * is only for a hint.
  */
+@Tag("long")
 class MemoryFailureTest {
 
     /** Enough keys for off-heap tables. */

@@ -29,6 +29,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,6 +59,7 @@ class SharedThreadsTest {
         assertEquals(List.of(), threads.alive());
     }
 
+    @Tag("long")
     @Test
     void twoHundredIdleStoresNeedAtMostTenThreads() {
         for (int i = 0; i < 200; i++) {

@@ -1,6 +1,9 @@
 package io.stave.mutation;
 
-/** Runs a sample of mutants whose tests are quick. Enabled by {@code -Dlong}. */
+import org.junit.jupiter.api.Tag;
+
+/** Runs a sample of mutants whose tests are quick. */
+@Tag("long")
 class MutationSampleTest extends MutationCheck {
 
     @Override

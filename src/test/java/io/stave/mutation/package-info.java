@@ -3,7 +3,7 @@
  *
  * <p>{@code Mutants} parses the lists, {@code Mutation} compiles one mutant, {@code MutantTestRunner} runs the tests
  * against it in a child process, and {@code MutationCheck} is the entry point. {@code SeededBugs} supplies bugs for the
- * cluster tests. With {@code -Dlong}, {@code MutantsTest} checks that the lists match the source.
+ * cluster tests. {@code MutantsTest} checks that the lists match the source.
  */
 @NullMarked
 package io.stave.mutation;

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +27,7 @@ class MainTest {
         assertEquals(6, MacAddressUtil.parseMAC(system.getProperty("io.netty.machineId")).length);
     }
 
+    @Tag("long")
     @Test
     @EnabledForJreRange(minVersion = 24)
     void creatingAClusterPrintsNoSunMiscUnsafeWarning(@TempDir Path directory) throws Exception {
@@ -36,6 +38,7 @@ class MainTest {
         assertFalse(output.contains(warning), output);
     }
 
+    @Tag("long")
     @Test
     @EnabledForJreRange(minVersion = 24)
     void creatingAClusterWithoutSunMiscUnsafeSaysWhatToDo(@TempDir Path directory) throws Exception {

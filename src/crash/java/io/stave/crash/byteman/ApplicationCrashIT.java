@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@link CrashTest} as an application uses it. */
+@Tag("long")
 class ApplicationCrashIT {
 
     private static final String DIRECTORY = "stave.crash.dir";

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.TestFactory;
 /**
  * The Byteman suite: whichever kill, I/O failure or delay a rule injects, no acknowledged write is lost.
  *
- * <p>{@code -Dbyteman} runs every rule of the library and {@code -Dbyteman=TEXT} those whose name contains the text.
- * Without the property it runs a sample. See {@code src/crash/README.md}.
+ * <p>{@code -Dbyteman} and {@code -Dlong} run every rule of the library, and {@code -Dbyteman=TEXT} those whose name
+ * contains the text. Otherwise it runs a sample. See {@code src/crash/README.md}.
  */
 @Tag("byteman")
 @Tag("proof")
@@ -36,7 +36,7 @@ class BytemanCrashIT {
     @TestFactory
     Stream<DynamicTest> noInjectedFaultLosesAnAcknowledgedWrite() throws Exception {
         Files.deleteIfExists(REPORT);
-        Plan plan = new Plan(Rules.library(), System.getProperty("byteman"));
+        Plan plan = new Plan(Rules.library(), System.getProperty("byteman", Boolean.getBoolean("long") ? "" : null));
         System.out.println("Byteman suite: running " + plan.scope());
         Map<Rule, String> typeErrors = Rules.typeErrors(plan.rules());
         Report report = plan.report(seed);

@@ -9,10 +9,12 @@ import io.stave.crashtest.runner.Scratch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the suite: each of its promises is broken by a rule of {@code planted/bugs.btm}, which it must notice. */
+@Tag("long")
 class PlantedBugsCrashIT {
 
     @ParameterizedTest(name = "{0}")

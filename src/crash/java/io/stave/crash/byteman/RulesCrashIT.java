@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -27,6 +28,7 @@ class RulesCrashIT {
         assertTrue(errors.isEmpty(), errors);
     }
 
+    @Tag("long")
     @Test
     void bytemanRuleForAMissingMethodIsReported() throws Exception {
         String text = "RULE %s\nCLASS io.stave.engine.Engine\nMETHOD %s\nIF TRUE\nDO killJVM()\nENDRULE\n";
@@ -35,6 +37,7 @@ class RulesCrashIT {
         assertEquals(List.of(rules.get(1)), List.copyOf(Rules.typeErrors(rules).keySet()));
     }
 
+    @Tag("long")
     @Test
     void bytemanRuleThatNeverFiresFailsItsTest() throws Exception {
         Outcome outcome = run("""
@@ -50,6 +53,7 @@ class RulesCrashIT {
         assertTrue(outcome.problems().get(0).startsWith("rule 'unreachable' never fired"), outcome::toString);
     }
 
+    @Tag("long")
     @Test
     void writesLostToAnInjectedBugAreCounted() throws Exception {
         Outcome outcome = run("""

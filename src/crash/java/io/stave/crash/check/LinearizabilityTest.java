@@ -11,11 +11,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests that the linearizability checker accepts correct histories and detects each kind of bug. */
+@Tag("long")
 class LinearizabilityTest {
 
     private static final int HISTORIES = 200;

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Kills {@code stave backup} during a backup and during a restore, and checks that no partial result is ever usable.
  */
+@Tag("long")
 class BackupCrashIT {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -79,7 +80,6 @@ class BackupCrashIT {
     }
 
     @Test
-    @Tag("long")
     void killedBackupOrRestoreLeavesNoUsablePartialResult() throws Exception {
         Scratch scratch = Scratch.create("backup");
         byte[] value = new byte[3 << 20];

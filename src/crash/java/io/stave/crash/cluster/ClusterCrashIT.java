@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * jar that the nodes start with. {@code -Dstave.crash.steady=0.6} adds measured clients that load the cluster to 60% of
  * its throughput.
  */
+@Tag("long")
 @Tag("proof")
 class ClusterCrashIT {
 
@@ -51,7 +52,6 @@ class ClusterCrashIT {
     private final int minutes = Integer.getInteger("stave.crash.minutes", TestDepth.of(0, 0, 60));
 
     @Test
-    @Tag("long")
     void nothingIsLostUnderSequentialFaults() throws Exception {
         String release = System.getProperty("stave.crash.release", System.getProperty("java.class.path"));
         String steady = System.getProperty("stave.crash.steady", "0");
@@ -76,8 +76,6 @@ class ClusterCrashIT {
                 .subList(0, TestDepth.of(1, 1, 3));
     }
 
-    @Tag("long")
-    @Tag("slow")
     @ParameterizedTest
     @MethodSource("bugs")
     void clusterCheckerDetectsInjectedBug(String bug, String faults) throws Exception {

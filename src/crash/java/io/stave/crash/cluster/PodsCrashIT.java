@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the manifests in {@code src/main/package/kubernetes} under simulated Kubernetes pod events. */
+@Tag("long")
 class PodsCrashIT {
 
     @Test
-    @Tag("long")
     void serverGrowsIntoAClusterThatSurvivesNewIpsAndDisks() throws Exception {
         String skipReason = Namespace.skipReason(List.of("ip", "tc", "nsenter", "bash"));
         assumeTrue(skipReason == null, "SKIPPED: " + skipReason);

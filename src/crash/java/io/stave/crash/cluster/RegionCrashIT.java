@@ -13,13 +13,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the loss and return of the voting region, with real servers and a network between the regions. */
+@Tag("long")
 @Tag("proof")
 class RegionCrashIT {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(20);
 
     @Test
-    @Tag("long")
     void secondaryRegionTakesOverWithAllReplicatedData() throws Exception {
         String skipReason = Namespace.skipReason(List.of("ip", "tc", "nsenter"));
         assumeTrue(skipReason == null, "SKIPPED: " + skipReason);

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
  * Repeatedly kills the server with SIGKILL while Redis clients write, and checks that every acknowledged write
  * survives.
  */
+@Tag("long")
 @Tag("proof")
 class ServerCrashIT {
 

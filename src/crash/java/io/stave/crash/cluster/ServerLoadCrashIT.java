@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
  * server that has little memory and is killed occasionally. Each key must match its last response, and the server's
  * memory use must not grow.
  */
+@Tag("long")
 @Tag("proof")
 class ServerLoadCrashIT {
 

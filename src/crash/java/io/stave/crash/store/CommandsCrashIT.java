@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
  * {@code -Dstave.crash.commandSeconds=600} runs a campaign. {@code -Dstave.crash.seed=…} repeats its random choices,
  * but not its timing. Requires root and {@code util-linux}, and is skipped otherwise.
  */
+@Tag("long")
 @Tag("proof")
 class CommandsCrashIT {
 

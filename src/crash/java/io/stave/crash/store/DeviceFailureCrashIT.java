@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * acknowledged writes are present after remounting (I1, I8). Requires root, {@code xfsprogs} and {@code e2fsprogs}.
  * {@code -Dstave.crash.failures=1000} runs a campaign.
  */
+@Tag("long")
 @Tag("proof")
 class DeviceFailureCrashIT {
 

@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * continue, the store opens, deletes work, a merge frees space, and writes resume (I8). Requires root, and
  * {@code e2fsprogs} for ext4.
  */
+@Tag("long")
 @Tag("proof")
 class FullDiskCrashIT {
 
@@ -58,7 +59,6 @@ class FullDiskCrashIT {
     }
 
     /** A leader rejects puts before the disk is so full that the nodes would have to stop. */
-    @Tag("long")
     @Test
     void clusterRejectsPutsBeforeDiskIsFullAndResumesAfterDeletes() throws Exception {
         Scratch scratch = Scratch.create("full-cluster");

@@ -51,6 +51,7 @@ class KillCrashIT {
     }
 
     /** {@link Durability#OS} gives the same guarantee as long as only the process dies. */
+    @Tag("long")
     @Test
     void writesWithOsDurabilitySurviveSigkill() throws Exception {
         kill(Math.max(1, kills / 8), Durability.OS);

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
  * {@code -Dstave.crash.largeBytes=5368709120} runs a campaign. {@code -Dstave.crash.seed=…} repeats its content and
  * order.
  */
+@Tag("proof")
 @Tag("long")
 class LargeValueCrashIT {
 

@@ -25,6 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests that a reader sees every acknowledged write of another process that has stopped writing. */
+@Tag("long")
 @Tag("proof")
 @Timeout(600)
 class LastWriteTest {
@@ -79,7 +80,6 @@ class LastWriteTest {
     }
 
     /** Each command runs in its own process. */
-    @Tag("long")
     @Test
     void cliCommandsSeeTheLastWriteOfAKilledWriter() throws Exception {
         readerSeesTheLastWriteOfAKilledWriter("SYNC");

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
  * Repeatedly kills a process whose clients share a few keys of one store, and checks that the whole history is
  * linearizable across all crashes. {@code -Dstave.crash.histories=1000} runs a campaign.
  */
+@Tag("long")
 @Tag("proof")
 class LinearizabilityCrashIT {
 

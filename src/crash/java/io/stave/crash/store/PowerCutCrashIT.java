@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * be present after remounting (I1, I2). Requires root, {@code xfsprogs} and {@code e2fsprogs}.
  * {@code -Dstave.crash.cuts=1000} runs a campaign.
  */
+@Tag("long")
 @Tag("proof")
 class PowerCutCrashIT {
 

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
  * {@code -Dstave.crash.readerSeconds=600} runs a campaign. {@code -Dstave.crash.seed=…} repeats its random choices, but
  * not its thread scheduling.
  */
+@Tag("long")
 @Tag("proof")
 class ReadOnlyCrashIT {
 

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** SIGKILL during transfers from 16 threads keeps the total and every acknowledged transfer. */
+@Tag("long")
 @Tag("proof")
 class TransactionCrashIT {
 

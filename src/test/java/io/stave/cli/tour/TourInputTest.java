@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -74,6 +75,7 @@ class TourInputTest {
         assertEquals(List.of("file"), names(TourInput.of(link)));
     }
 
+    @Tag("long")
     @Test
     void unreadableFilesAreReportedAndSkipped() throws IOException {
         file("a", "1");

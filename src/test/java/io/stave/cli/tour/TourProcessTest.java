@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a tour process that is stopped halfway leaves nothing behind. */
+@Tag("long")
 class TourProcessTest {
     private static final int TERMINATED = 128 + 15;
     private static final int KILLED = 128 + 9;
@@ -49,7 +50,6 @@ class TourProcessTest {
         }
     }
 
-    @Tag("long")
     @Test
     void childDoesNotOutliveAParentThatIsKilled() throws Exception {
         Process tour = startTourWithWritingChild();

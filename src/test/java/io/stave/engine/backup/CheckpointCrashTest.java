@@ -64,6 +64,7 @@ class CheckpointCrashTest extends CheckpointStores {
         }
     }
 
+    @Tag("long")
     @Test
     void previousCheckpointSurvivesUntilNextIsComplete() throws IOException {
         write(0, 8);

@@ -24,6 +24,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.NonWritableChannelException;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -198,6 +199,7 @@ class BlobReaderTest extends BlobStore {
         });
     }
 
+    @Tag("long")
     @Test
     void blobReaderDetectsCorruptionOfAnyByte() throws IOException {
         byte[] value = bytes(1, 1030);

@@ -13,6 +13,7 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileChannel.MapMode;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Puts a buffer of the maximum possible size. Writes 2 GiB, so it runs only with {@code -Dstave.longestBuffer=true}.
  */
+@Tag("long")
 @EnabledIfSystemProperty(named = "stave.longestBuffer", matches = "true")
 class MaxSizeBufferTest {
 

@@ -31,6 +31,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -128,6 +129,7 @@ class BlobChangesTest {
         }
     }
 
+    @Tag("long")
     @Test
     void changeFeedReportsKeyOfBlobLargerThanTheHeap(@TempDir Path path) throws Exception {
         ChildJvm.Outcome child = ChildJvm.run(List.of(

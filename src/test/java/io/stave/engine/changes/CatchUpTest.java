@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -110,6 +111,7 @@ class CatchUpTest {
     }
 
     /** A search allocates an object per listed location, so allocated bytes measure how often records are listed. */
+    @Tag("long")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void allocationPerChangeDoesNotGrowWithTheBacklog(boolean merged) {

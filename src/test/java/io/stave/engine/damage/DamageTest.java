@@ -64,6 +64,7 @@ class DamageTest {
     }
 
     /** Covers hints, the MANIFEST, segments, blobs, upload journals and non-essential files. */
+    @Tag("long")
     @ParameterizedTest
     @EnumSource(names = {"SMALL_CLOSED", "SMALL_CRASHED", "SMALL_BLOBS", "SMALL_COMPRESSED"})
     void noBitFlipOrTruncationYieldsWrongData(StoreImages small) {
@@ -107,6 +108,7 @@ class DamageTest {
     }
 
     /** Covers every combination of damage to two segments, their hints and the tables of their keys. */
+    @Tag("long")
     @Test
     void damageThatACompleteKeydirImageHidesFromTheOpenYieldsNoWrongData() {
         StoreImage image = StoreImages.ALL_TABLES.get();

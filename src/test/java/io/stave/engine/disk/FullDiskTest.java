@@ -38,6 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a store on a full disk loses nothing, keeps running and can be emptied (I8). */
+@Tag("long")
 @ExtendWith(QuietLog.class)
 class FullDiskTest {
 
@@ -98,7 +99,7 @@ class FullDiskTest {
      * With almost no garbage, log segments are long. A merge must not need more space because of that, or it would take
      * the reserve for deletes.
      */
-    @Tag("long")
+    @Tag("proof")
     @Test
     void mergeLeavesSpaceForDeletesOnExternallyFilledDisk() throws IOException {
         Options options = Options.defaults().durability(Durability.OS).mergePolicy(MergePolicy.manual());

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Tests the crash enumeration itself: it is deterministic, has the intended coverage, and detects a disk that ignores
  * fsync.
  */
+@Tag("proof")
 @Tag("long")
 class CrashEnumeratorTest {
 
@@ -177,7 +178,6 @@ class CrashEnumeratorTest {
     }
 
     @Test
-    @Tag("slow")
     void eachDistinctCrashStateIsCheckedOnceWithNestedCrashes() {
         Recording recording = Workload.BATCH.record(1);
         Set<StateFingerprint> different = new HashSet<>();
@@ -239,7 +239,6 @@ class CrashEnumeratorTest {
 
     /** The disk lies only about merge outputs, which are the segments that are never extended. */
     @Test
-    @Tag("slow")
     void crashCheckerDetectsMissingMergeOutputFsync() {
         Set<String> appended = new TreeSet<>();
         for (Operation operation : Workload.MERGE.record(1).log()) {

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.agrona.CloseHelper;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,12 +21,14 @@ class WithoutFlightRecorderTest {
     @TempDir
     Path directory;
 
+    @Tag("long")
     @Test
     void storeWorksWithoutTheJfrModule() throws Exception {
         assertEquals(List.of("key true false", "key true false"), run("--limit-modules", "java.base,jdk.unsupported"));
     }
 
     /** Registering them takes a quarter of the time of a process's first open. */
+    @Tag("long")
     @Test
     void eventsAreNotRegisteredUntilRecordingStarts() throws Exception {
         Path loaded = directory.resolve("loaded");

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,6 +44,7 @@ class HiddenResidencyTest {
         }
     }
 
+    @Tag("long")
     @Test
     void anotherUserTellsColdRecordsFromCachedOnes(@TempDir Path path) throws Exception {
         assumeTrue(

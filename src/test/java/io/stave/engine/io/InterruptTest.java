@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
@@ -122,6 +123,7 @@ class InterruptTest {
      * Interrupts arrive at any point of any call. Each is sent only after the previous one was seen, so a swallowed
      * interrupt makes the test time out.
      */
+    @Tag("long")
     @Test
     void concurrentInterruptsAreHarmlessAndNotLost() throws Exception {
         AtomicInteger sent = new AtomicInteger();
@@ -144,6 +146,8 @@ class InterruptTest {
                 }
                 sent.incrementAndGet();
                 worker.interrupt();
+            } else {
+                Thread.yield();
             }
         }
         done.get(10, TimeUnit.MINUTES);

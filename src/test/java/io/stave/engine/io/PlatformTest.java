@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,6 +39,7 @@ class PlatformTest {
         assertTrue(outcome.out().endsWith(" DONE\n"), outcome.out());
     }
 
+    @Tag("long")
     @ParameterizedTest
     @ValueSource(strings = {"this", "newest"})
     void offHeapMemoryIsNotLimitedByHeapSize(String which) throws Exception {
@@ -48,6 +50,7 @@ class PlatformTest {
     }
 
     /** A write to a mapping does not report failure. */
+    @Tag("long")
     @ParameterizedTest
     @ValueSource(strings = {"this", "newest"})
     void mmapWriteFallsBackToWriteCallIfFileSpaceIsLost(String which) throws Exception {

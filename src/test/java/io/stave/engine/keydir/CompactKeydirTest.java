@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.ByteBuffer;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class CompactKeydirTest {
@@ -109,6 +110,7 @@ class CompactKeydirTest {
     }
 
     /** Fails allocation i, for every i, until the run succeeds. */
+    @Tag("long")
     @Test
     void failedAllocationLeavesKeydirUnchanged() {
         int refusals = 0;

@@ -60,6 +60,7 @@ class ConcurrentKeydirTest {
      * removed in waves that grow and shrink the table. Readers check that they never miss a key, see a torn location,
      * or see an older value after a newer one.
      */
+    @Tag("long")
     @ParameterizedTest
     @ValueSource(strings = {"even", "one stripe", "same high", "first home", "last home", "one run"})
     void concurrentLookupIsNeverMissingTornOrStale(String name) throws Exception {
@@ -183,6 +184,7 @@ class ConcurrentKeydirTest {
      * A put is an atomic exchange: each location is either returned as the previous one exactly once, or remains at the
      * end.
      */
+    @Tag("long")
     @Test
     void eachEntryIsReplacedOrRemovedExactlyOnceUnderConcurrency() throws Exception {
         int threads = 4;
@@ -285,6 +287,7 @@ class ConcurrentKeydirTest {
      * as a write because its key is at the end of a run of a thousand slots. Unless writers yield, the reader succeeds
      * only by chance.
      */
+    @Tag("long")
     @Test
     void hotWriterDoesNotStarveASlowReader() throws Exception {
         assumeTrue(Runtime.getRuntime().availableProcessors() > 1, "requires two processors");

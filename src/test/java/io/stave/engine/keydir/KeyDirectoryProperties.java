@@ -12,8 +12,10 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 
 /** Property tests: the keydir behaves like a map for any fingerprints. */
+@Tag("long")
 class KeyDirectoryProperties {
 
     /** What the map holds for a key. */

@@ -19,6 +19,7 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 
 /**
@@ -52,6 +53,7 @@ class KeydirFillerProperties {
         return Fingerprints.evenlyUpTo(800);
     }
 
+    @Tag("long")
     @Property(tries = 300)
     void keydirLoadKeepsHighestSequenceForAnyOrderAndThreadCount(
             @ForAll("families") Family family,

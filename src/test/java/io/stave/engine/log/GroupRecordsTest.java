@@ -133,10 +133,8 @@ class GroupRecordsTest {
 
     private void assertNewest(int j, int last) {
         long high = (j / 2) * (j % 3 == 0 ? 1L << 20 : 1);
-        long newest = 0;
-        for (int i = 0; i <= last; i++) {
-            newest = (i / 2) * (i % 3 == 0 ? 1L << 20 : 1) == high ? i + 1 : newest;
-        }
+        int i = Math.min(last, j | 1); // only its pair can have the same key
+        long newest = (i / 2) * (i % 3 == 0 ? 1L << 20 : 1) == high ? i + 1 : j + 1;
         int found = group.find(high, 0);
         assertEquals(newest, group.sequence(found));
         assertEquals(high, group.high(found));

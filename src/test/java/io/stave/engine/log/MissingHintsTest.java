@@ -37,6 +37,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -210,6 +211,7 @@ class MissingHintsTest {
     }
 
     /** Without hints, merges cannot prove that no older segment has a key, so tombstones would stay. */
+    @Tag("long")
     @Test
     void putsLeaveSpaceForMissingHints() throws Exception {
         int keys = storeOfLongKeysWithoutHints();

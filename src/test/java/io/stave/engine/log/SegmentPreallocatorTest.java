@@ -37,6 +37,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the creation of the next segment before the log needs it. */
@@ -269,6 +270,7 @@ class SegmentPreallocatorTest {
         }
     }
 
+    @Tag("long")
     @Test
     void largeBatchesShareASegmentInALargeStore() {
         try (Stave store = Engine.open(disk, OPTIONS.segmentLength(256 << 20), true)) {

@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -137,6 +138,7 @@ class BackgroundMergeTest {
     }
 
     /** Each deleted key is replaced by a new one, so half of all records are tombstones. */
+    @Tag("long")
     @Test
     void diskUsageConvergesUnderKeyChurn() throws IOException {
         Stave store = open(directory, MergePolicy.automatic());
@@ -154,6 +156,7 @@ class BackgroundMergeTest {
     }
 
     /** Scatters each key's tombstones, puts and older puts across the segments. */
+    @Tag("long")
     @Test
     void diskUsageConvergesUnderRandomPutsAndDeletes() throws IOException {
         Stave store = open(directory, MergePolicy.automatic());

@@ -34,6 +34,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -118,6 +119,7 @@ class BackgroundMergeThreadTest {
      * Each thread needs a multiple of the longest value in memory, so a heap may suffice for one thread but not for
      * all.
      */
+    @Tag("long")
     @Test
     void mergeFallsBackToOneThreadWhenOutOfMemory() {
         assumeTrue(Runtime.getRuntime().availableProcessors() > 1, "parallel merges require several processors");
@@ -310,6 +312,7 @@ class BackgroundMergeThreadTest {
         return puts.get();
     }
 
+    @Tag("long")
     @Test
     void backlogFoundByAnOpenDoesNotThrottleWriters() {
         try (Stave store = open(OPTIONS.mergePolicy(MergePolicy.manual()))) {
@@ -353,6 +356,7 @@ class BackgroundMergeThreadTest {
         }
     }
 
+    @Tag("long")
     @Test
     void deletesAreNotThrottled() {
         Gate gate = directory.hold(FileOp.CREATE, name -> onMergeThread() && GateDirectory.segment(name));

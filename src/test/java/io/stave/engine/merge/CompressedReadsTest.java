@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -146,6 +147,7 @@ class CompressedReadsTest extends CompressedStores {
     }
 
     /** Uses more readers than pooled contexts, while dictionaries are replaced and garbage collected. */
+    @Tag("long")
     @Test
     void readersAreSafeWhileDictionariesAreReplaced() throws Exception {
         AtomicBoolean done = new AtomicBoolean();

@@ -321,13 +321,14 @@ class CompressionCostTest extends CompressedStores {
                 .orElseThrow();
     }
 
+    @Tag("long")
     @Test
     void changingValuesOnASmallDisk() {
         runModel(1, 20);
     }
 
     @Tag("long")
-    @Tag("slow")
+    @Tag("proof")
     @ParameterizedTest
     @ValueSource(longs = {2, 3, 4, 5})
     void manyChangingValuesOnASmallDisk(long seed) {

@@ -53,11 +53,13 @@ class ReadViewProperties {
         live(seed, false, new SimulatedDirectory());
     }
 
+    @Tag("long")
     @Property(shrinking = ShrinkingMode.OFF)
     void readersStayConsistentWithManyUnsealedSegments(@ForAll long seed) throws IOException {
         live(seed, true, new SimulatedDirectory());
     }
 
+    @Tag("long")
     @Property(shrinking = ShrinkingMode.OFF)
     void readersStayConsistentWithWindowsFileSemantics(@ForAll long seed, @ForAll boolean sealsLate)
             throws IOException {

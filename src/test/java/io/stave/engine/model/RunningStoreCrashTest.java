@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RunningStoreCrashTest {
 
     private static final int RUNS = Integer.getInteger("stave.running.runs", TestDepth.of(1, 10, 500));
-    private static final long SEED = Long.getLong("stave.running.seed", System.nanoTime());
+    private static final long SEED = Long.getLong("stave.crash.seed", System.nanoTime());
     private static final int CRASHES = 12;
     private static final int MAX_CHANGES = 6000;
     private static final int KEYS = 60;

@@ -29,11 +29,13 @@ import java.util.function.BiFunction;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 
 /**
  * Property tests: ordered reads agree with point lookups while long key ranges are deleted, expire and are written
  * again. Covers the store, a read-only store, older snapshots and cursors opened earlier.
  */
+@Tag("long")
 class DeadRangeProperties {
 
     private static final int KEYS = 300;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Codec;
 import io.stave.engine.range.DeadRanges.Span;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class DeadRangesTest {
@@ -36,6 +37,7 @@ class DeadRangesTest {
         }
     }
 
+    @Tag("long")
     @Test
     void deletedRangeCacheIsBoundedAndKeepsTheLargestRanges() {
         DeadRanges ranges = DeadRanges.NONE.with(new Span(key(-2), key(-1), 7, 0, 1_000_000));

@@ -25,6 +25,7 @@ import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Arrays;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -52,6 +53,7 @@ class RangeCostTest {
         Silence.enable();
     }
 
+    @Tag("long")
     @ParameterizedTest
     @EnumSource
     void rangeScanCostStaysConstantInTheActiveSegment(Workload workload) {
@@ -59,6 +61,7 @@ class RangeCostTest {
     }
 
     /** A live key from the oldest segment costs one seek in each later segment, as in any range. */
+    @Tag("long")
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "DEAD_IN_THE_MIDDLE")
     void rangeScanCostStaysConstantWithSealedSegments(Workload workload) {

@@ -35,6 +35,7 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -167,6 +168,7 @@ class ShortScanTest {
     }
 
     /** Scans first until the copy is compiled, since only compiled code reports a failed page late. */
+    @Tag("long")
     @Test
     @EnabledOnOs(OS.LINUX)
     void hintTruncatedWhileMappedHidesNoKey() throws IOException {

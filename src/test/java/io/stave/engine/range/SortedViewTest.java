@@ -38,6 +38,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -178,6 +179,7 @@ class SortedViewTest {
         assertScans(store, model);
     }
 
+    @Tag("long")
     @ParameterizedTest
     @ValueSource(longs = {1, 2})
     void scansMatchTheModel(long seed) throws IOException {
@@ -257,6 +259,7 @@ class SortedViewTest {
     }
 
     /** The damage is in the first slice, which only the build reads. */
+    @Tag("long")
     @Test
     void hintDamagedBeforeOrAfterTheBuildHidesNoKey() throws IOException {
         fill(true);

@@ -35,6 +35,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -292,6 +293,7 @@ class ReadPathTest {
         }
     }
 
+    @Tag("long")
     @Test
     void keysAndValuesOfBoundaryLengthsRoundTrip() {
         int[] keys = {1, 2, 255, 256, 511, 513, Stave.MAX_KEY_LENGTH - 1, Stave.MAX_KEY_LENGTH};
@@ -361,6 +363,7 @@ class ReadPathTest {
     }
 
     /** Every get finds its value while segments are continuously remapped, sealed, merged and deleted. */
+    @Tag("long")
     @Test
     void readersFindEverythingDuringRollsRemapsAndMerges() throws Exception {
         store.close();

@@ -324,6 +324,7 @@ class IncrementalRefreshTest {
         return versions;
     }
 
+    @Tag("long")
     @Test
     void largeMergeIsAppliedOffHeapWithoutReadingOtherSegments() throws IOException {
         Options large = options.segmentLength(64 << 20);

@@ -53,6 +53,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -78,6 +79,7 @@ class KeydirLoadTest {
         return LongStream.rangeClosed(1, 30);
     }
 
+    @Tag("long")
     @ParameterizedTest
     @MethodSource("seeds")
     void writesSnapshotsAndRangesAreCorrectDuringKeydirLoad(long seed) throws IOException {
@@ -225,6 +227,7 @@ class KeydirLoadTest {
         assertEquals(List.of("MANIFEST.tmp"), written.stream().distinct().toList());
     }
 
+    @Tag("long")
     @Test
     void hintCorruptAtAnyByteIsRebuiltWithoutDataLoss() throws IOException {
         createStore();

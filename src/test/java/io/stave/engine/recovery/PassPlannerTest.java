@@ -18,6 +18,7 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -54,6 +55,7 @@ class PassPlannerTest {
         assertEquals(STRIPES, finished.size());
     }
 
+    @Tag("long")
     @Test
     void storeWithMostlyDeletedKeysOpensWithinTheAllowance() {
         Options options = Options.defaults().durability(Durability.OS).mergePolicy(MergePolicy.manual());

@@ -22,6 +22,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -58,6 +59,7 @@ class InterruptedRepairTest {
         return disk;
     }
 
+    @Tag("long")
     @ParameterizedTest
     @ValueSource(strings = {"MERGED", "MANIFEST", "MANIFEST MERGED"})
     void repairCanBeRepeatedAfterPowerLoss(String lostFiles) throws IOException {

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -109,6 +110,7 @@ class RepairConcurrencyTest {
         assertTrue(times.get() > 0);
     }
 
+    @Tag("long")
     @Test
     void concurrentRollsAndMergesAreNotReportedAsCorruption() throws IOException {
         open(4096);

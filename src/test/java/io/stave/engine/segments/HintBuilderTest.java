@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -128,6 +129,7 @@ class HintBuilderTest {
     }
 
     /** Enough keys for off-heap tables, which must grow if the estimate was too low. */
+    @Tag("long")
     @Test
     void expectedRecordCountDoesNotAffectTheHint() throws IOException, BadHintException {
         int keys = 50_000;
@@ -149,6 +151,7 @@ class HintBuilderTest {
     }
 
     /** The number of distinct keys is unknown, and an estimate may be too high or too low. */
+    @Tag("long")
     @Test
     void memoryIsBoundedForAnyExpectedCount() throws IOException, BadHintException {
         int keys = 100_000;

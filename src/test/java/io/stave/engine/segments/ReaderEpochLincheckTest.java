@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
  * Checks that no interleaving of readers, a retiring thread and a reclaiming thread frees a resource that a reader
  * holds.
  */
+@Tag("proof")
 @Tag("long")
 public class ReaderEpochLincheckTest {
 

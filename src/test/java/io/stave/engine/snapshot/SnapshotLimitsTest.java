@@ -35,10 +35,12 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests snapshots that exceed their memory limit or are never closed. */
+@Tag("long")
 @ExtendWith(QuietLog.class)
 class SnapshotLimitsTest {
 

@@ -11,6 +11,7 @@ import io.stave.engine.keydir.TableMemory;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SnapshotUndoLogTest {
@@ -50,6 +51,7 @@ class SnapshotUndoLogTest {
     }
 
     /** Checks the numbers stated in the docs and the Javadoc. */
+    @Tag("long")
     @Test
     void undoLogMemoryPerKeyStaysWithinBounds() {
         SnapshotUndoLog undoLog = new SnapshotUndoLog(memory, NO_LIMIT);

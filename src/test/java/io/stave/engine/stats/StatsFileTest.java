@@ -34,10 +34,12 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongPredicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the STATS file, through which other processes read a store's statistics. */
+@Tag("long")
 class StatsFileTest {
 
     private static final byte[] KEY = "key".getBytes(StandardCharsets.UTF_8);

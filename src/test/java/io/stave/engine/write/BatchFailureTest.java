@@ -30,6 +30,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -90,6 +91,7 @@ class BatchFailureTest {
         });
     }
 
+    @Tag("long")
     @Test
     void partialWriteAtAnyOffsetLeavesNoTrace() {
         for (int bytes : new int[] {700, 3000, WriteRequest.LARGE + 5000}) {

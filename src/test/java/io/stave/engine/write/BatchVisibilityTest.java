@@ -191,6 +191,7 @@ class BatchVisibilityTest {
     }
 
     /** A merge consults and repoints the keydir, ignoring the overlay. */
+    @Tag("long")
     @Test
     void mergeMayRunWhileBatchIsHalfAppliedToKeydir() throws Exception {
         putOldKeys();

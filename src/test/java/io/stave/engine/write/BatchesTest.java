@@ -30,6 +30,7 @@ import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -307,6 +308,7 @@ class BatchesTest {
         assertArrayEquals(value(2), store.get(key(99)));
     }
 
+    @Tag("long")
     @Test
     void maximumSizeBatchIsFullyApplied() throws Exception {
         Batch batch = new Batch();
@@ -330,6 +332,7 @@ class BatchesTest {
         }
     }
 
+    @Tag("long")
     @Test
     void batchOfVeryManyRecordsIsFullyApplied() throws Exception {
         int count = 200_000;

@@ -17,9 +17,11 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how accepted connections are read. */
+@Tag("long")
 class AdmissionTransportTest {
 
     private static final int LENGTH = 1 << 20;

@@ -15,10 +15,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that at the connection limit, probes are still served and other clients get an error. */
+@Tag("long")
 class ConnectionLimitTest {
 
     private static final String UPLOAD = "PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9999\r\n\r\nx";

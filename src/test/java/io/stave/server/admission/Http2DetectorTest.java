@@ -15,10 +15,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a plaintext port detects HTTP/1.1 or HTTP/2 from the client's first bytes. */
+@Tag("long")
 class Http2DetectorTest {
 
     /** The client connection preface, followed by an empty SETTINGS frame. */

@@ -16,10 +16,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a process that runs out of memory exits, regardless of its JVM flags. */
+@Tag("long")
 class MemoryGuardTest {
 
     /** A server whose process leaks the entire heap. */

@@ -16,11 +16,13 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests which node takes the next scheduled backup, and when. */
+@Tag("long")
 class BackupSchedulerTest {
 
     private static final Duration HOUR = Duration.ofHours(1);

@@ -34,9 +34,11 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests backups to a directory, and the layout that all targets share. */
+@Tag("long")
 class DirectoryBackupTest extends BackupContract {
 
     /** Written by the first release. Every later release must be able to read it. */

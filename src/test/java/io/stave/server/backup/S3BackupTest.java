@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests backups to S3, against a server that fails intermittently. */
+@Tag("long")
 class S3BackupTest extends BackupContract {
 
     private S3Server server;
@@ -121,7 +122,7 @@ class S3BackupTest extends BackupContract {
 
     /** To the target, a killed process is simply one that stops sending requests. */
     @Test
-    @Tag("long")
+    @Tag("proof")
     void listedBackupsAreRestorableAfterAnyInterruption() throws IOException {
         Node node = node();
         String first = backUp(node).id();

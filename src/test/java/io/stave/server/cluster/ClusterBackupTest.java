@@ -49,6 +49,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests backups of a sharded cluster of three in-process nodes. */
+@Tag("long")
 @Timeout(600)
 class ClusterBackupTest {
 
@@ -192,7 +193,6 @@ class ClusterBackupTest {
     }
 
     @Test
-    @Tag("long")
     void onlineClusterBackupRestoresAsStandaloneServerOrCluster() throws Exception {
         byte[] value = new byte[2 * Value.CHUNK_LENGTH + 5];
         new Random(1).nextBytes(value);

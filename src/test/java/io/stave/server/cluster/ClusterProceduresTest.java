@@ -24,6 +24,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.ClassOrderer;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestClassOrder;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs the procedure contract on three nodes, first with one shard and then with several. Requests go to the nodes
  * round-robin.
  */
+@Tag("long")
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
 class ClusterProceduresTest {
 

@@ -19,10 +19,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.ClassOrderer;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestClassOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the service contract on a growing cluster. Requests go to the nodes round-robin. */
+@Tag("long")
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
 class ClusterServiceTest {
 

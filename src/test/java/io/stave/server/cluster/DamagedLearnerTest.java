@@ -6,10 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.service.Command.Add;
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests that a damaged learner makes room for a replacement, since it will never be promoted. */
+@Tag("long")
 @Timeout(600)
 class DamagedLearnerTest extends TestNodes {
 

@@ -24,8 +24,10 @@ import io.stave.server.service.MemberState.Participation;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 class DowngradeTest extends TestNodes {
 
     private MemberState stateOf(PeerId member) {

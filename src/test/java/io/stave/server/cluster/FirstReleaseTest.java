@@ -10,9 +10,11 @@ import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.NamespacedKey;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests two upgraded nodes while the third is down and may return running the first release. */
+@Tag("long")
 class FirstReleaseTest extends TestNodes {
 
     @Test

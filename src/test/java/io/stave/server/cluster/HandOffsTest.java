@@ -40,6 +40,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests hand-offs: unconditional writes accepted by a node that cannot reach a leader. */
+@Tag("long")
 @Timeout(600)
 @TestMethodOrder(OrderAnnotation.class)
 class HandOffsTest extends TestNodes {
@@ -229,7 +230,6 @@ class HandOffsTest extends TestNodes {
 
     /** Each hand-off is on two disks, and the node that accepted them is down when a leader returns. */
     @Test
-    @Tag("long")
     void peerDeliversItsCopiesOfADownNodesHintedHandOffs() throws Exception {
         useFreshCluster();
         growUntilHandOffsAreAccepted(3);
@@ -265,7 +265,6 @@ class HandOffsTest extends TestNodes {
     }
 
     @Test
-    @Tag("long")
     void rejectedHintedHandOffIsListedOnlyOnTheNodeThatAcceptedIt() throws Exception {
         useFreshCluster();
         growUntilHandOffsAreAccepted(3);
@@ -286,7 +285,6 @@ class HandOffsTest extends TestNodes {
     }
 
     @Test
-    @Tag("long")
     void noHintedHandOffIsLostDuringAShardSplit() throws Exception {
         useFreshCluster();
         growUntilHandOffsAreAccepted(2);

@@ -43,10 +43,12 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a lock request whose forwarding node is paused while the leader's response arrives. */
+@Tag("long")
 class LateResponseTest {
 
     private static final NodeIdentity NODE = CertificateAuthority.create().issue("127.0.0.1");

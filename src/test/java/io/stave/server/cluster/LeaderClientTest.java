@@ -45,10 +45,12 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the outcome that a node reports for a write forwarded to the leader. */
+@Tag("long")
 class LeaderClientTest {
 
     private static Reason failureReason(CompletableFuture<Attempt<Outcome>> attempt) throws IOException {

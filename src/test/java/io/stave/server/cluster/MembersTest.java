@@ -57,6 +57,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how nodes monitor each other and react, with three in-process nodes on hosts with injectable faults. */
+@Tag("long")
 @Timeout(600)
 class MembersTest {
 
@@ -261,7 +262,6 @@ class MembersTest {
     }
 
     @Test
-    @Tag("long")
     void leaderWithAFullDiskTransfersLeadership() {
         int leader = leader();
         HOSTS.get(leader).usable = 0;
@@ -272,7 +272,6 @@ class MembersTest {
 
     /** The snapshot that allows log compaction replaces the previous one. */
     @Test
-    @Tag("long")
     void raftLogIsCompactedWhenDiskSpaceIsLow() throws IOException {
         int follower = (leader() + 1) % COUNT;
         run(follower, new Put(KEY, bytes("w")));
@@ -294,7 +293,6 @@ class MembersTest {
     }
 
     @Test
-    @Tag("long")
     void leaderWithAHungDiskTransfersLeadership() {
         int leader = leader();
         int other = (leader + 1) % COUNT;
@@ -309,7 +307,6 @@ class MembersTest {
     }
 
     @Test
-    @Tag("long")
     void nodeWithAFailingDiskIsNotReadyUntilTheDiskRecovers() {
         int failing = leader();
         int other = (failing + 1) % COUNT;
@@ -338,7 +335,6 @@ class MembersTest {
     }
 
     @Test
-    @Tag("long")
     void divergedReplicaServesNoReadsUntilItRejoins() throws IOException {
         assertTrue(all(NODES.get(0).compare().join(), member -> member.data() == Data.EQUAL));
 
@@ -378,7 +374,6 @@ class MembersTest {
     }
 
     @Test
-    @Tag("long")
     void replicaThatReadsCorruptDataIsStopped() throws IOException {
         byte[] value = bytes("a value that is long enough to be found in a file");
         NODES.get(0)

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests nodes that leave, are lost or return in situations that could endanger the quorum or the data. */
+@Tag("long")
 @Timeout(600)
 @TestMethodOrder(OrderAnnotation.class)
 class MembershipTest extends TestNodes {
@@ -266,7 +267,6 @@ class MembershipTest extends TestNodes {
 
     /** The leader steps down when the second node is busy writing and responds late, and must be re-elected. */
     @Test
-    @Tag("long")
     void secondNodeJoinsEvenIfCatchingUpIsSlow() throws Exception {
         useFreshCluster();
         Random random = new Random(1);

@@ -10,9 +10,11 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that messages published on one node are delivered to its peers. */
+@Tag("long")
 class MessagesTest extends TestNodes {
 
     private static final int MANY = 5_000;

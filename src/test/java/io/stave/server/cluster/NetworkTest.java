@@ -60,11 +60,13 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests authentication, timeouts and threading of connections between nodes. */
+@Tag("long")
 public class NetworkTest {
 
     private static final long TIMEOUT_MILLIS = 60_000;

@@ -49,6 +49,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests that clusters recover from lost nodes and ignore nodes of other clusters. Each test has its own cluster. */
+@Tag("long")
 @Timeout(600)
 class NodeLossTest extends TestNodes {
 
@@ -92,7 +93,6 @@ class NodeLossTest extends TestNodes {
 
     /** The peers respond at the addresses of the lost nodes but have no data. */
     @Test
-    @Tag("long")
     void quorumIsRecoveredFromOneNodeIfItsPeersReturnWithEmptyDisks() throws Exception {
         useFreshCluster();
         join();
@@ -131,7 +131,6 @@ class NodeLossTest extends TestNodes {
 
     /** One survivor was down when the other joined. */
     @Test
-    @Tag("long")
     void quorumRecoveryMustRunOnTheMoreUpToDateOfTwoSurvivors() throws Exception {
         createFourNodesAndStopTheLast();
         ClusterBootstrap.join(directory.resolve("node4"), invitation, "127.0.0.1:" + NetworkTest.freePort());
@@ -154,7 +153,6 @@ class NodeLossTest extends TestNodes {
 
     /** The survivor does not know about the removal. */
     @Test
-    @Tag("long")
     void quorumRecoveryIgnoresARemovedNodeThatIsStillRunning() throws Exception {
         createFourNodesAndStopTheLast();
         ClusterService removed = nodes.get(2);
@@ -172,7 +170,6 @@ class NodeLossTest extends TestNodes {
 
     /** All groups of a node share one log store, which is closed after a failure. */
     @Test
-    @Tag("long")
     void nodeReportsStatusEvenIfItsRaftLogIsUnreadable() throws Exception {
         createTwoNodesWithKeysInTwoShards();
         nodes.remove(1).close();
@@ -186,7 +183,6 @@ class NodeLossTest extends TestNodes {
 
     /** For each heartbeat, a leader reads the term of its last entry under a lock that a failure would leak. */
     @Test
-    @Tag("long")
     void raftGroupsResumeAfterTheSharedLogStoreIsClosed() throws Exception {
         createTwoNodesWithKeysInTwoShards();
         nodes.forEach(node -> node.shards().home().context().node().log().close());
@@ -202,7 +198,6 @@ class NodeLossTest extends TestNodes {
 
     /** Covers the term lookup for heartbeats, with the last entry corrupted on disk. */
     @Test
-    @Tag("long")
     void leaderRecoversFromACorruptLastLogEntry() throws Exception {
         useFreshCluster();
         grow(2);
@@ -252,7 +247,6 @@ class NodeLossTest extends TestNodes {
 
     /** With a 100 ms timeout, distant nodes would never finish an election. */
     @Test
-    @Tag("long")
     void failedElectionsIncreaseTheElectionTimeout() throws Exception {
         useFreshCluster();
         grow(2);
@@ -335,7 +329,6 @@ class NodeLossTest extends TestNodes {
 
     /** The home group still has a leader in this case. */
     @Test
-    @Tag("long")
     void shardThatLostItsMajorityCanBeRecovered() throws Exception {
         useFreshCluster();
         for (int node = 1; node < 5; node++) {

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Timeout;
 /**
  * Tests a cluster with two regions, only one of which votes. Nodes 0 and 1 are in one region, the rest in the other.
  */
+@Tag("long")
 @Timeout(600)
 class RegionsTest extends TestNodes {
 
@@ -82,7 +83,6 @@ class RegionsTest extends TestNodes {
     }
 
     @Test
-    @Tag("long")
     void onlyThePrimaryRegionVotesAndOtherRegionsServeLocalReads() throws Exception {
         useFreshCluster();
         join();
@@ -161,7 +161,6 @@ class RegionsTest extends TestNodes {
     }
 
     @Test
-    @Tag("long")
     void secondaryRegionTakesOverAndTheOldPrimaryIsFenced() throws Exception {
         useFreshCluster();
         join();
@@ -208,7 +207,6 @@ class RegionsTest extends TestNodes {
     }
 
     @Test
-    @Tag("long")
     void oneSurvivorOfThreeVotersCanRunQuorumRecovery() throws Exception {
         useFreshCluster();
         omitSecondaryRegion = true;
@@ -229,7 +227,6 @@ class RegionsTest extends TestNodes {
     }
 
     @Test
-    @Tag("long")
     void shardsFailOverToTheSecondaryRegion() throws Exception {
         useFreshCluster();
         join();

@@ -49,6 +49,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests three in-process nodes connected over loopback. Each test must leave all of them running. */
+@Tag("long")
 @Timeout(600)
 class ReplicationTest {
 
@@ -228,7 +229,6 @@ class ReplicationTest {
     }
 
     @Test
-    @Tag("long")
     void partitionedLeaderServesNoStaleReads() throws IOException {
         int leader = leader();
         int other = (leader + 1) % NODES;
@@ -263,7 +263,6 @@ class ReplicationTest {
     }
 
     @Test
-    @Tag("long")
     void replicationLagOfANodeRestartedAloneIncludesItsDowntime() throws IOException {
         close();
         long end = System.nanoTime();
@@ -277,7 +276,6 @@ class ReplicationTest {
     }
 
     @Test
-    @Tag("long")
     void followerWithAFailedStoreRecoversWithoutServingStaleReads() {
         int follower = (leader() + 1) % NODES;
         run(follower, new Put(counter, bytes("1")));
@@ -289,7 +287,6 @@ class ReplicationTest {
     }
 
     @Test
-    @Tag("long")
     void writeAtConsistencyAllFailsAndNamesTheUnreachableReplica() throws IOException {
         int down = (leader() + 1) % NODES;
         ClusterService node = OPEN.get((down + 1) % NODES);
@@ -379,7 +376,6 @@ class ReplicationTest {
     }
 
     @Test
-    @Tag("long")
     void newNodeCatchesUpFromASnapshotAfterLogCompaction() throws IOException {
         int leader = leader();
         for (int i = 0; i < 2; i++) {

@@ -49,6 +49,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests shard replicas that are dropped, lost, lagging or not yet created. */
+@Tag("long")
 @Timeout(600)
 @TestMethodOrder(OrderAnnotation.class)
 class ShardReplicasTest extends TestNodes {
@@ -112,7 +113,6 @@ class ShardReplicasTest extends TestNodes {
 
     /** It would have forgotten what it acknowledged, and could help elect a leader that lacks those entries. */
     @Test
-    @Tag("long")
     void droppedReplicaIsNotRecreatedAfterARestart() throws Exception {
         useFreshCluster();
         join();
@@ -148,7 +148,6 @@ class ShardReplicasTest extends TestNodes {
 
     /** A key may have expired in the parent's data although the child shard has extended its expiry. */
     @Test
-    @Tag("long")
     void nodeDownDuringASplitKeepsKeysWhoseTtlWasLaterExtended() throws Exception {
         useFreshCluster();
         join();
@@ -181,7 +180,6 @@ class ShardReplicasTest extends TestNodes {
     }
 
     @Test
-    @Tag("long")
     void nodeWithAnEmptyReplicaForwardsReadsToItsPeers() throws Exception {
         useFreshCluster();
         run(0, new Put(key("a"), new byte[] {1}));
@@ -208,7 +206,6 @@ class ShardReplicasTest extends TestNodes {
     }
 
     @Test
-    @Tag("long")
     void nodeOpensItsShardsDespiteEmptyDirectoriesLeftByACrash() throws Exception {
         useFreshCluster();
         for (int i = 0; i < 10; i++) {
@@ -335,7 +332,6 @@ class ShardReplicasTest extends TestNodes {
     }
 
     @Test
-    @Tag("long")
     void replicaFoundCorruptAtStartupIsReplaced() throws Exception {
         useFreshCluster();
         join();

@@ -51,6 +51,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests sharding a cluster of in-process nodes while clients use it. */
+@Tag("long")
 @Timeout(600)
 @TestMethodOrder(OrderAnnotation.class)
 class ShardsTest extends TestNodes {
@@ -244,7 +245,6 @@ class ShardsTest extends TestNodes {
     }
 
     @Test
-    @Tag("long")
     void noIncrementIsLostWhileNodesJoinAndLeave() throws Exception {
         useFreshCluster();
         join();

@@ -32,10 +32,12 @@ import io.stave.server.service.Value;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests cluster behavior that needs only one node. */
+@Tag("long")
 @Timeout(600)
 class SingleNodeTest extends TestNodes {
 

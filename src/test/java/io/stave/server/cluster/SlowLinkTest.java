@@ -19,9 +19,11 @@ import io.stave.server.cluster.wire.PeerServer;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests large messages on a 0.8 Mbit/s link, where sending them takes longer than their timeout. */
+@Tag("long")
 class SlowLinkTest {
 
     private static final NodeIdentity NODE = CertificateAuthority.create().issue("127.0.0.1");

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests Raft snapshots. */
+@Tag("long")
 class SnapshotsTest extends TestNodes {
 
     /** Triggers a snapshot and returns whether it was taken. The node may reset the margin at any time. */
@@ -81,7 +82,6 @@ class SnapshotsTest extends TestNodes {
 
     /** The install has replaced the store that the node copied for its previous snapshot. */
     @Test
-    @Tag("long")
     void nodeCanTakeSnapshotsAfterInstallingOneFromTheLeader() throws Exception {
         useFreshCluster();
         NamespacedKey counter = key("counter");
@@ -123,7 +123,6 @@ class SnapshotsTest extends TestNodes {
     }
 
     @Test
-    @Tag("long")
     void completedCleanupIsNotRepeatedAfterARestart() throws Exception {
         useFreshCluster();
         run(0, new Add(key("a"), 1));
@@ -144,7 +143,6 @@ class SnapshotsTest extends TestNodes {
     }
 
     @Test
-    @Tag("long")
     void idleGroupReplacesASnapshotOfDataThatWasSplitOff() throws Exception {
         useFreshCluster();
         for (int i = 0; i < 4; i++) {
@@ -168,7 +166,6 @@ class SnapshotsTest extends TestNodes {
     }
 
     @Test
-    @Tag("long")
     void peersServeAShardWhileItsLocalReplicaReceivesASnapshot() throws Exception {
         useFreshCluster();
         grow(3);

@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /** Tests backups of a running server, from the command line and on a schedule. */
+@Tag("long")
 class BackupCommandTest {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -121,7 +122,6 @@ class BackupCommandTest {
     }
 
     @Test
-    @Tag("long")
     void backupsRoundTripBetweenStandaloneServersAndClusters() throws Exception {
         Path target = directory.resolve("target");
         Path data = directory.resolve("data");

@@ -54,6 +54,7 @@ import redis.clients.jedis.JedisCluster;
 import redis.clients.jedis.exceptions.JedisDataException;
 
 /** Tests growing one server to two replicas and shrinking back to one, from the command line. */
+@Tag("long")
 class ClusterCommandTest {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -150,7 +151,6 @@ class ClusterCommandTest {
     }
 
     @Test
-    @Tag("long")
     void replacedNodeLeavesAfterItsReplacementJoins() throws Exception {
         Path first = directory.resolve("first");
         String invitation = find(
@@ -235,7 +235,6 @@ class ClusterCommandTest {
 
     /** One of two nodes is up. It keeps the writes until the other returns. */
     @Test
-    @Tag("long")
     void isolatedNodeAcceptsUnconditionalWritesAtConsistencyOne() throws Exception {
         Path first = directory.resolve("first");
         String invitation = find(
@@ -289,7 +288,6 @@ class ClusterCommandTest {
 
     /** Redis Cluster clients learn the leader of each slot, and multi-key commands work within a slot. */
     @Test
-    @Tag("long")
     void redisClusterClientsDiscoverTheShards() throws Exception {
         Path data = directory.resolve("node");
         String unused =

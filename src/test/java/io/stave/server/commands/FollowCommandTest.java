@@ -30,10 +30,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code stave follow} in a child process. */
+@Tag("long")
 class FollowCommandTest {
 
     private static final Pattern LAG = Pattern.compile("lag ([0-9.]+) (ms|s), .*");

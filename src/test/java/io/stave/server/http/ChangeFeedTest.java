@@ -30,12 +30,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests following changes over HTTP, by polling and with server-sent events. */
+@Tag("long")
 class ChangeFeedTest {
 
     private static final HttpClient CLIENT = HttpClient.newHttpClient();

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests clients that request as much as possible and read nothing, on all routes and methods at once, with and without
  * a token. The server has the minimum heap and must keep serving other clients.
  */
+@Tag("long")
 class GreedyClientsTest {
 
     private static final int FEW = 5;

@@ -65,10 +65,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the HTTP front end with a failing service, slow clients and unauthorized clients. */
+@Tag("long")
 class HttpFailureTest {
 
     private final HttpClient client = HttpClient.newHttpClient();

@@ -36,10 +36,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the OpenAPI description matches the server exactly. */
+@Tag("long")
 class OpenApiTest {
 
     private static final HttpClient CLIENT = HttpClient.newHttpClient();

@@ -52,11 +52,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
 
 /** Tests copying a namespace, one request at a time. */
+@Tag("long")
 class NamespaceCopyTest {
 
     private static final HttpClient CLIENT = HttpClient.newHttpClient();

@@ -18,9 +18,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests parsing of Redis RDB files. */
+@Tag("long")
 class RdbReaderTest {
 
     /** Counts the keys it receives and keeps the strings as text. */

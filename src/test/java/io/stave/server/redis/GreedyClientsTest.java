@@ -22,10 +22,12 @@ import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a server with the minimum heap survives any request and keeps serving other clients. */
+@Tag("long")
 class GreedyClientsTest {
 
     /** The server exits on the first OutOfMemoryError, so that none goes unnoticed. */

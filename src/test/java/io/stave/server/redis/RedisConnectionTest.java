@@ -56,10 +56,12 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests pipelining, memory use, authorization and termination of Redis connections. */
+@Tag("long")
 class RedisConnectionTest {
 
     @TempDir

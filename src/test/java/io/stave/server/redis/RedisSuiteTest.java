@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs the parts of Redis's own test suite that cover Stave's features. Requires the environment variable REDIS_TESTS
  * to point to the Redis 7.2.4 sources, and tclsh, redis-cli and redis-benchmark to be installed.
  */
+@Tag("long")
 @EnabledIfEnvironmentVariable(named = "REDIS_TESTS", matches = ".+", disabledReason = "REDIS_TESTS names no sources")
 class RedisSuiteTest {
 

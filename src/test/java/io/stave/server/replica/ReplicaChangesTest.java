@@ -35,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that a change feed reader sees every change of each key in order, whichever replica it asks. The replicas batch
  * entries differently, merge at different times, restart, and install each other's snapshots.
  */
+@Tag("long")
 class ReplicaChangesTest {
 
     private static final int KEYS = 12;

@@ -62,6 +62,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -253,6 +254,7 @@ class ReplicaTest {
         }
     }
 
+    @Tag("long")
     @Test
     void readsInOneTransactionSeeAConsistentSnapshot() throws Exception {
         List<Command> adds = IntStream.range(0, 250)

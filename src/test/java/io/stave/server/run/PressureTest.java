@@ -35,10 +35,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a standalone server whose disk is full or slower than its clients. */
+@Tag("long")
 class PressureTest {
 
     private static final int MAX_PENDING_BYTES = 64 << 20;

@@ -31,6 +31,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.CharRange;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -99,6 +100,7 @@ class AccessControlTest {
                 "rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.resolve("tokens"))));
     }
 
+    @Tag("long")
     @Test
     void serverCanReadTokensCreatedByRoot() throws IOException {
         assumeTrue(Files.getOwner(directory).getName().equals("root"), "changing a file's owner requires root");

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.Objects;
 import java.util.Random;
 import java.util.zip.DataFormatException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests compression through the staging buffers. */
@@ -64,6 +65,7 @@ class DictionaryTest {
     }
 
     /** The symptoms depend on the collector's timing, so this checks the causes. */
+    @Tag("checks")
     @Test
     void zstdNeitherPinsValuesNorAllocatesDirectBuffers() {
         noClasses()

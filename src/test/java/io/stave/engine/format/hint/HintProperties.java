@@ -22,6 +22,7 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.Tuple;
 
 /** Property tests: a hint returns either all its entries or none, and any defect causes a {@link BadHintException}. */
@@ -68,6 +69,7 @@ class HintProperties {
         assertRoundTrip(entries);
     }
 
+    @Tag("long")
     @Property(tries = 30)
     void maximumLengthKeysRoundTrip(@ForAll("longEntries") List<HintEntry> entries) throws Exception {
         assertRoundTrip(entries);
@@ -90,6 +92,7 @@ class HintProperties {
         return entries.stream().sorted(Comparator.comparing(HintEntry::key)).toList();
     }
 
+    @Tag("long")
     @Property(tries = 15)
     void everyBitFlipIsDetectedBeforeAnyEntryIsReturned(@ForAll("entries") List<HintEntry> entries) throws Exception {
         SimulatedDirectory directory = new SimulatedDirectory();

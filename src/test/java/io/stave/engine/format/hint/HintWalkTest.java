@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class HintWalkTest {
@@ -88,6 +89,7 @@ class HintWalkTest {
     }
 
     /** More entries than are sorted at a time. */
+    @Tag("long")
     @Test
     void largeHintFileIsReadIncrementally() throws IOException, BadHintException {
         List<Integer> offsets = new ArrayList<>();

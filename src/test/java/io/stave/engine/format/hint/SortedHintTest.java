@@ -26,6 +26,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a sorted hint can be iterated from any key, in both directions, in unsigned byte order. */
@@ -177,6 +178,7 @@ class SortedHintTest {
     }
 
     /** For long keys, the index holds at most one prefix per 16 KiB. */
+    @Tag("long")
     @Test
     void hintIndexStaysSmallWithLongKeys() throws Exception {
         for (int length : new int[] {300, 4_000, 20_000, 65_535}) {

@@ -26,6 +26,7 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 
 /** Property tests: a MANIFEST is read back exactly as written, or rejected. */
 class ManifestProperties {
@@ -108,6 +109,7 @@ class ManifestProperties {
         assertEquals(List.of(), directory.leaks());
     }
 
+    @Tag("long")
     @Property(tries = 20)
     void everyBitFlipInManifestIsReportedAsCorruption(@ForAll("manifests") Manifest manifest) throws IOException {
         byte[] bytes = bytes(manifest);

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
  * procedure, the shard count, the point and the node. A regular expression such as {@code ADD/.*} selects several
  * cases.
  */
+@Tag("long")
 @Tag("proof")
 class InterruptionTest {
 

@@ -14,9 +14,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the planning of membership and voters for the home group. */
+@Tag("long")
 class MembershipPlannerTest {
 
     private static final Joining ANYWHERE = new Joining("", null, FeatureVersions.LATEST);

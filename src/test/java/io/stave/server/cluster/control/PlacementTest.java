@@ -22,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests replica placement, and how many replicas move when nodes are added or removed. */
+@Tag("long")
 class PlacementTest {
 
     private static final int REPLICAS = 3;
@@ -91,7 +92,6 @@ class PlacementTest {
     }
 
     @Test
-    @Tag("long")
     void rebalancingAThousandNodesMovesFewReplicas() {
         addingANodeRebalancesWithMinimalReplicaMovement(1_000);
     }

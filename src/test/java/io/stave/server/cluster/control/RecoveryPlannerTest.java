@@ -9,9 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.server.cluster.node.Epochs;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the planning of shard recovery after the cluster has abandoned lost nodes. */
+@Tag("long")
 class RecoveryPlannerTest {
 
     private final RecoveryPlanner planner = new RecoveryPlanner();

@@ -19,9 +19,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the planning of shard splits and replica moves. */
+@Tag("long")
 class ShardPlannerTest {
 
     private final ShardPlanner planner = new ShardPlanner();

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the controller's planners and steps under random faults. */
+@Tag("long")
 @Tag("proof")
 class SimulationTest {
 

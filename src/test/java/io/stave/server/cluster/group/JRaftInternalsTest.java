@@ -40,10 +40,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Verifies the assumptions that {@link JRaftInternals} makes about JRaft, on a node that belongs to no group. */
+@Tag("long")
 class JRaftInternalsTest {
 
     private static final PeerId SELF = new PeerId("127.0.0.1", 1);

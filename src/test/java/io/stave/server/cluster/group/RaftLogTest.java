@@ -35,6 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the log storage contract that JRaft relies on, with another group's log in the same store. */
+@Tag("long")
 class RaftLogTest {
 
     private static final int GROUP = 1;

@@ -8,9 +8,11 @@ import com.google.protobuf.Struct;
 import io.stave.server.cluster.wire.Fields;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests which of two independently recovered parts of a cluster wins, for all combinations of their histories. */
+@Tag("long")
 class EpochsTest {
 
     private static final List<String> NODES = List.of("a:1:5", "b:1:5", "c:1:5");

@@ -39,10 +39,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests that a script takes effect exactly once, even if the outcome of its first attempt is unknown. */
+@Tag("long")
 @Timeout(600)
 class ProcedureClientTest extends TestNodes {
 

@@ -39,10 +39,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests requests to a remote shard with three voters. The leader is unknown unless a test sets one. */
+@Tag("long")
 class RemoteShardTest {
 
     @TempDir

@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the cluster's guarantees under simulated node, network and clock faults. */
+@Tag("long")
 @Tag("proof")
 class ClusterSimulationTest {
 

@@ -49,10 +49,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests, with real JRaft, that a follower catches up when it has more entries than its leader knows about. */
+@Tag("long")
 class LostResponsesTest {
 
     private static final long TERM = 3;

@@ -23,9 +23,11 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests relaying between two nodes that cannot reach each other directly. */
+@Tag("long")
 class RelayTest {
 
     private static final NodeIdentity NODE = CertificateAuthority.create().issue("127.0.0.1");

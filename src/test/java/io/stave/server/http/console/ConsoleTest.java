@@ -22,10 +22,12 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the web console, both as served over HTTP and in Chromium. */
+@Tag("long")
 class ConsoleTest {
 
     /** Simulates a user of the page. Entered text must come back as plain text. */

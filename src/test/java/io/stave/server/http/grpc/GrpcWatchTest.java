@@ -28,10 +28,12 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code Watch} as seen by a gRPC client with default settings. */
+@Tag("long")
 class GrpcWatchTest {
 
     @TempDir

@@ -19,9 +19,11 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that batches, URLs, ranges and entity tags are parsed correctly or rejected. Each failure reports its seed. */
+@Tag("long")
 class ParsersTest {
 
     private static final int SEEDS = 2_000;

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests keyspace notifications in a cluster, whichever node leads a key's shard. */
+@Tag("long")
 @Timeout(600)
 class ClusterKeyEventsTest {
 
@@ -51,7 +52,6 @@ class ClusterKeyEventsTest {
     }
 
     @Test
-    @Tag("long")
     void keyspaceEventsEnabledOnOneNodeApplyToAllNodesAndShards(@TempDir Path directory) throws Exception {
         String invitation = ClusterBootstrap.create(directory.resolve("0"), "127.0.0.1:" + NetworkTest.freePort());
         for (int i = 0; i < 2; i++) {

@@ -13,9 +13,11 @@ import io.stave.server.util.MemoryBudget.Share;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the memory accounting of messages queued for many subscribers. */
+@Tag("long")
 class FanOutTest {
 
     private static final int LIMIT = 4 << 20;

@@ -22,11 +22,13 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests Lua scripting from the client's point of view. */
+@Tag("long")
 class ScriptCommandsTest {
 
     private static final String SUM = "return ARGV[1] + ARGV[2]";

@@ -20,10 +20,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
 /** Tests that the interpreter matches Lua 5.1 and enforces its resource limits. */
+@Tag("long")
 class LuaTest {
 
     /** Runs a chunk under pcall and formats the result. */
