@@ -25,6 +25,8 @@ class KeydirMemoryTest {
             keydir.put(Fingerprints.mix(i), i, 1, i, 100, 0, location);
             if (i >= FROM && i % 1_000 == 0) {
                 assertEquals(keydir.bytes(), memory.bytes());
+                // Growth needs extra memory for only one stripe.
+                assertTrue(i % 10_000 != 0 || memory.peak() <= 36.5 * i, "peak at " + i + ": " + memory.peak());
                 double each = (double) memory.bytes() / i;
                 most = Math.max(most, each);
                 least = Math.min(least, each);
@@ -32,17 +34,6 @@ class KeydirMemoryTest {
         }
         assertTrue(most <= 36, "most " + most);
         assertTrue(least <= 28.5, "least " + least);
-    }
-
-    @Test
-    void growthNeedsExtraMemoryForOnlyOneStripe() {
-        CompactKeydir keydir = new CompactKeydir(memory);
-        for (int i = 1; i <= TO; i++) {
-            keydir.put(Fingerprints.mix(i), i, 1, i, 100, 0, location);
-            if (i >= FROM && i % 10_000 == 0) {
-                assertTrue(memory.peak() <= 36.5 * i, "peak at " + i + ": " + memory.peak());
-            }
-        }
     }
 
     @Test
