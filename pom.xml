@@ -63,8 +63,8 @@
 
     <!-- Timeout of a test run, meant only to end a hang. 0 disables it. -->
     <stave.test.seconds>3600</stave.test.seconds>
-    <!-- Most tests end before the optimizing compiler pays off. -->
-    <stave.test.jit>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</stave.test.jit>
+    <!-- Most tests end before the optimizing compiler pays off. The property silences JDK 24 about JRaft. -->
+    <stave.test.jit>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dsun.misc.unsafe.memory.access=allow</stave.test.jit>
   </properties>
 
   <!-- One version of each library that several dependencies share. -->
