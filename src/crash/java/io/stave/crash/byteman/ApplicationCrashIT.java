@@ -140,12 +140,15 @@ class ApplicationCrashIT {
     @Test
     void swallowedStoreExceptionIsFound() {
         CrashTest test = CrashTest.of((store, done) -> {
-            try {
-                strings(store).put("a", "1");
-            } catch (StaveException e) {
-                // The bug.
+            // Enough puts that the fault strikes one of them, and not the sync marker or the close after the last.
+            for (int i = 0; i < 20; i++) {
+                try {
+                    strings(store).put("key " + i, "1");
+                } catch (StaveException e) {
+                    // The bug.
+                }
+                done.accept("key " + i);
             }
-            done.accept("a");
         });
         assertFinds(
                 "(?s)FAILED group commit.*the last write began\\s+at [^\n]*swallowedStoreException",
