@@ -5,6 +5,7 @@ import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.TransactionRunner;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -212,7 +213,12 @@ public interface Stave extends StaveReader {
     default long put(byte[] key, InputStream value, WriteOptions options) throws IOException {
         Objects.requireNonNull(value, "value must not be null; use delete to remove a key");
         try (BlobWriter writer = openWriter(key, options)) {
-            long unused = value.transferTo(writer.stream());
+            // InputStream.transferTo may hold the stream's monitor during the writes, which pins a virtual thread.
+            OutputStream out = writer.stream();
+            byte[] buffer = new byte[16 << 10];
+            for (int read = value.read(buffer); read >= 0; read = value.read(buffer)) {
+                out.write(buffer, 0, read);
+            }
             return writer.commit();
         }
     }

@@ -205,6 +205,12 @@ class ArchitectureTest {
                 Set.of(), libraryClassesCalling("java\\..*(Thread\\.join|\\.wait|\\.timedWait|\\.timedJoin)\\(.*"));
     }
 
+    /** {@code ByteArrayInputStream} and others hold their monitor while they write to the target. */
+    @Test
+    void libraryLetsNoStreamCallItBack() {
+        assertEquals(Set.of(), libraryClassesCalling("java\\.io\\..*\\.(transferTo|writeTo)\\(.*"));
+    }
+
     /** Concurrent and synchronized maps call these functions in a monitor. */
     @Test
     void onlyReviewedClassesPassFunctionsToSharedMaps() {
