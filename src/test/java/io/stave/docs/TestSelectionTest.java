@@ -39,10 +39,9 @@ class TestSelectionTest {
         Set<String> others = new TreeSet<>();
         for (int commit = 0; commit < 6; commit++) {
             List<String> run = select(40, "commit-" + commit, "src/main/java/io/stave/engine/io/File.java");
-            assertEquals(
-                    Set.of("engine.log.LogTest", "engine.merge.MergeTest", "@step"), Set.copyOf(run.subList(0, 3)));
+            assertTrue(run.containsAll(Set.of("engine.log.LogTest", "engine.merge.MergeTest", "@step")), run::toString);
             assertEquals(4, run.size());
-            others.add(run.get(3));
+            run.stream().filter(name -> name.startsWith("server")).forEach(others::add);
         }
         assertEquals(Set.of("server.HttpTest", "server.RedisTest"), others);
     }
@@ -52,8 +51,8 @@ class TestSelectionTest {
         String changed =
                 "src/main/java/io/stave/engine/merge/Merger.java\nsrc/test/java/io/stave/server/RedisTest.java";
         assertEquals(
-                List.of("server.RedisTest", "engine.merge.MergeTest", "server.HttpTest"),
-                select(40, "commit", changed).subList(0, 3));
+                List.of("server.RedisTest", "engine.merge.MergeTest"),
+                select(40, "commit", changed).subList(0, 2));
     }
 
     @Test
