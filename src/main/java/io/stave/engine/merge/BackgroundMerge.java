@@ -433,7 +433,7 @@ public final class BackgroundMerge {
 
     /** Executes a plan. Visible for testing. */
     MergeCounters round(MergePlan plan, int threads) {
-        MergeCounters counters = merger.round(plan, catchingUp ? limiter.unlimited() : limiter, threads);
+        MergeCounters counters = merger.round(plan, catchingUp ? limiter.unlimited() : limiter);
         if (!counters.inputs.isEmpty()) {
             withoutGain.clear();
         }

@@ -4,6 +4,7 @@ import io.stave.engine.common.StoreLog;
 import io.stave.engine.log.WriteContext;
 import io.stave.engine.write.KeydirUpdater;
 import java.util.function.BooleanSupplier;
+import java.util.function.DoubleConsumer;
 import java.util.function.LongConsumer;
 
 /**
@@ -13,7 +14,8 @@ import java.util.function.LongConsumer;
  * @param retainAfter deletes and expired values with a higher sequence are retained for the change feed
  * @param cancelled whether the round must stop at its next record
  * @param yieldsDisk whether the round should favor durable writers over its own speed
- * @param moved receives the number of bytes read or written, and occasionally 0 during other work
+ * @param moved receives the number of bytes read or written, and may sleep
+ * @param progress receives the share of the round's work that is done, from 0 to 1, and may sleep
  */
 record MergeContext(
         WriteContext store,
@@ -25,4 +27,5 @@ record MergeContext(
         BooleanSupplier cancelled,
         BooleanSupplier yieldsDisk,
         LongConsumer moved,
+        DoubleConsumer progress,
         StoreLog logger) {}

@@ -177,7 +177,7 @@ public final class Merger {
     private void runAll(List<Segment> remaining, MergeCounters merged) throws IOException {
         while (!remaining.isEmpty()) {
             List<Segment> round = inputs.nextRound(remaining);
-            run(round, remaining, merged, bytes -> {}, 1);
+            run(round, remaining, merged, bytes -> {});
             remaining.removeAll(round);
             settle();
         }
@@ -208,22 +208,20 @@ public final class Merger {
 
     /**
      * Executes a background plan in one round, throttled by {@code limiter}. Skips inputs that have been merged since.
-     *
-     * @param threads the maximum number of threads, including the caller
      */
-    MergeCounters round(MergePlan plan, MergeRateLimiter limiter, int threads) {
+    MergeCounters round(MergePlan plan, MergeRateLimiter limiter) {
         MergeCounters merged = new MergeCounters();
-        reported(merged, true, () -> round(plan, limiter, threads, merged));
+        reported(merged, true, () -> round(plan, limiter, merged));
         return merged;
     }
 
-    private void round(MergePlan plan, MergeRateLimiter limiter, int threads, MergeCounters merged) {
+    private void round(MergePlan plan, MergeRateLimiter limiter, MergeCounters merged) {
         merging.lock();
         try {
             begin();
             merged.begin();
             List<Segment> planned = inputs.of(plan);
-            limiter.during(moved -> run(planned, null, merged, moved, threads));
+            limiter.during(moved -> run(planned, null, merged, moved));
             settle();
             count(merged);
         } catch (IOException e) {
@@ -297,8 +295,7 @@ public final class Merger {
             List<Segment> planned,
             @Nullable List<Segment> remaining,
             MergeCounters merged,
-            LongConsumer moved,
-            int threads)
+            LongConsumer moved)
             throws IOException {
         List<Segment> sound = new ArrayList<>(planned);
         boolean verbatim = inputs.lacksZstd();
@@ -310,7 +307,7 @@ public final class Merger {
                         : inputs.encodingFor(store, sound, remaining, this::ensureOpen);
                 List<Segment> before = List.copyOf(sound);
                 sound.removeAll(inputs.compression().markStandalone(encoding));
-                List<Segment> copies = sound.isEmpty() ? List.of() : attempt(sound, encoding, merged, moved, threads);
+                List<Segment> copies = sound.isEmpty() ? List.of() : attempt(sound, encoding, merged, moved);
                 if (verbatim) {
                     Stream.concat(before.stream(), copies.stream()).forEach(kept -> merged.notRecoded.add(kept.id()));
                 }
@@ -329,9 +326,9 @@ public final class Merger {
 
     /** Runs a round once, and returns its committed outputs. */
     private List<Segment> attempt(
-            List<Segment> sound, RoundEncoding encoding, MergeCounters merged, LongConsumer moved, int threads)
+            List<Segment> sound, RoundEncoding encoding, MergeCounters merged, LongConsumer moved)
             throws IOException {
-        MergeJob round = newRound(sound, encoding, moved, threads);
+        MergeJob round = newRound(sound, encoding, moved);
         List<Segment> copies = new ArrayList<>();
         try {
             space.round().begin(sound);
@@ -359,7 +356,7 @@ public final class Merger {
         return copies;
     }
 
-    private MergeJob newRound(List<Segment> sound, RoundEncoding encoding, LongConsumer moved, int threads) {
+    private MergeJob newRound(List<Segment> sound, RoundEncoding encoding, LongConsumer moved) {
         MergeContext context = new MergeContext(
                 store,
                 keydirUpdater,
@@ -370,8 +367,9 @@ public final class Merger {
                 () -> closed,
                 () -> controller.mergeDutyCycle() < 1,
                 moved,
+                share -> {},
                 logger);
-        return new MergeJob(context, sound, segments.list(), sizing.now(), threads);
+        return new MergeJob(context, sound, segments.list(), sizing.now(), 1);
     }
 
     private void exclude(UnmergeableSegmentException refused, List<Segment> sound, MergeCounters merged) {
