@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Encodings of keys and values in arguments and output. No encoding emits terminal control characters, and the output
  * of {@link #AUTO}, {@link #HEX} and {@link #BASE64} parses back to the same bytes.
  */
-public enum ByteEncoding {
+public enum ByteEncoding implements BytesFormat {
     /** Text if printable, otherwise hexadecimal with a {@code 0x} prefix. */
     AUTO,
     /** UTF-8 text, with unprintable characters escaped. */
@@ -24,7 +24,7 @@ public enum ByteEncoding {
 
     private static final String PREFIX = "0x";
 
-    /** Formats bytes for display. */
+    @Override
     public String show(byte[] bytes) {
         return switch (this) {
             case AUTO -> readable(bytes);
@@ -34,11 +34,7 @@ public enum ByteEncoding {
         };
     }
 
-    /**
-     * Parses a command-line argument into bytes.
-     *
-     * @throws IllegalArgumentException if it is not valid in this encoding
-     */
+    @Override
     public byte[] parse(String text) {
         return switch (this) {
             case AUTO -> isHex(text) ? hex(text) : text.getBytes(StandardCharsets.UTF_8);

@@ -7,10 +7,11 @@ import picocli.CommandLine.Option;
 /** The options that restrict a listing to some keys. */
 public final class RangeOptions {
 
-    @Option(
-            names = "--prefix",
-            paramLabel = "KEY",
-            description = "Print only keys that start with this: text, or '0x' and hexadecimal digits.")
+    /** Help text for a {@code --prefix} option. */
+    public static final String PREFIX =
+            "Print only keys that start with this: text, '0x' and hexadecimal digits, or with --key-type the leading components of a tuple.";
+
+    @Option(names = "--prefix", paramLabel = "KEY", description = PREFIX)
     private @Nullable String prefix;
 
     @Option(names = "--from", paramLabel = "KEY", description = "Start at this key (inclusive), in key order.")
@@ -36,19 +37,17 @@ public final class RangeOptions {
     }
 
     /** Returns the selected keys, or null if no option restricts them. Throws the command's usage errors. */
-    public @Nullable Bounds bounds(StoreCommand command, SpaceOption space, ByteEncoding form) {
-        byte[] begin = command.key(prefix, form);
-        byte[] first = command.key(from, form);
-        byte[] end = command.key(to, form);
-        if (begin != null && (first != null || end != null)) {
-            throw command.usage("--prefix cannot be combined with --from or --to");
+    public @Nullable Bounds bounds(KeyOptions keys) {
+        if (prefix != null && (from != null || to != null)) {
+            throw keys.usage("--prefix cannot be combined with --from or --to");
         }
-        if (begin == null && first == null && end == null && !space.isSelected()) {
+        if (prefix == null && from == null && to == null && !keys.space().isSelected()) {
             return null;
         }
-        byte[] common = space.stored(begin == null ? new byte[0] : begin);
-        byte[] lowest = first == null ? common : space.stored(first);
-        return new Bounds(lowest.length == 0 ? null : lowest, end == null ? after(common) : space.stored(end));
+        byte[] lowest = keys.storedPrefix(from == null ? prefix : from);
+        return new Bounds(
+                lowest.length == 0 ? null : lowest,
+                to == null ? after(keys.storedPrefix(prefix)) : keys.storedPrefix(to));
     }
 
     /** The lowest key above all that have the prefix, or null if there is none. */

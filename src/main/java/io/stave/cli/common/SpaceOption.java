@@ -5,8 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Objects;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -15,8 +13,6 @@ import picocli.CommandLine.Spec;
 
 /** The option that makes keys relative to a key space. */
 public final class SpaceOption {
-
-    private static final Pattern AS_IN_TABLES = Pattern.compile("\\[(.+?)] (.+)");
 
     private byte[] prefix = {};
 
@@ -48,16 +44,14 @@ public final class SpaceOption {
                 .array();
     }
 
-    /** Names a relative key that was not found, with advice if it seems to have been copied from a table. */
-    public String describeMissing(byte[] key, ByteEncoding form) {
-        String shown = form.show(key);
-        if (isSelected()) {
-            return "[" + new String(prefix, 0, prefix.length - 1, UTF_8) + "] " + shown;
-        }
-        Matcher copied = AS_IN_TABLES.matcher(shown);
-        return copied.matches()
-                ? shown + "\nfor a key space, pass --space='" + copied.group(1) + "' and '" + copied.group(2) + "'"
-                : shown;
+    /** Returns the name of the key space, which must be selected. */
+    public String name() {
+        return new String(prefix, 0, prefix.length - 1, UTF_8);
+    }
+
+    /** Whether a stored key is in this space. Without the option, every key is. */
+    public boolean contains(byte[] stored) {
+        return stored.length >= prefix.length && Arrays.equals(stored, 0, prefix.length, prefix, 0, prefix.length);
     }
 
     /** Returns a stored key of this space as the application sees it. */

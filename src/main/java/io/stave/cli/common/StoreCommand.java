@@ -204,13 +204,4 @@ public abstract class StoreCommand implements Callable<Integer> {
                 ? new IllegalArgumentException(message)
                 : new ParameterException(spec.commandLine(), message);
     }
-
-    /** Parses a key argument; returns null for null. */
-    protected final byte @Nullable [] key(@Nullable String text, ByteEncoding form) {
-        try {
-            return text == null ? null : form.parse(text);
-        } catch (IllegalArgumentException e) {
-            throw usage("the key is not valid in the selected encoding: " + text);
-        }
-    }
 }

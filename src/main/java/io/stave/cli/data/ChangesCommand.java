@@ -4,10 +4,10 @@ import io.stave.Change;
 import io.stave.Changes;
 import io.stave.ChangesLostException;
 import io.stave.ReadOnlyStave;
-import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.BytesOptions;
 import io.stave.cli.common.CommandException;
-import io.stave.cli.common.KeySpaces;
+import io.stave.cli.common.KeyOptions;
+import io.stave.cli.common.RangeOptions;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ProgressReporter;
@@ -31,6 +31,7 @@ import picocli.CommandLine.Option;
             "",
             "Examples:",
             "  stave changes --prefix=user/ my-store",
+            "  stave changes --space=jobs --key-type=long my-store",
             "  stave changes --after=4711 --idle=0 my-store   changes since a version"
         })
 public final class ChangesCommand extends StoreCommand {
@@ -38,10 +39,10 @@ public final class ChangesCommand extends StoreCommand {
     @Mixin
     private final BytesOptions bytes = new BytesOptions();
 
-    @Option(
-            names = "--prefix",
-            paramLabel = "KEY",
-            description = "Print only keys that start with this: text, or '0x' and hexadecimal digits.")
+    @Mixin
+    private final KeyOptions keys = new KeyOptions(bytes);
+
+    @Option(names = "--prefix", paramLabel = "KEY", description = RangeOptions.PREFIX)
     private @Nullable String prefix;
 
     @Option(names = "--after", paramLabel = "VERSION", description = "Start after this version.")
@@ -56,9 +57,10 @@ public final class ChangesCommand extends StoreCommand {
 
     @Override
     protected int run(ProgressReporter progress) {
-        ByteEncoding form = bytes.form();
+        byte[] first = keys.storedPrefix(prefix);
         try (ReadOnlyStave store = openReadOnly(progress);
-                Changes.Cursor changes = open(store, form)) {
+                Changes.Cursor changes =
+                        store.changes(first).keysOnly().after(after == null ? store.version() : after)) {
             progress.close();
             Duration wait = idle == null ? Duration.ofDays(1) : Duration.ofSeconds(idle);
             boolean read = true;
@@ -67,27 +69,20 @@ public final class ChangesCommand extends StoreCommand {
                 if (change == null && idle != null) {
                     break;
                 }
-                read = change == null || print(change, form);
+                read = change == null || print(change);
             }
+            keys.reportMismatches(terminal);
             return ExitCode.OK;
         } catch (ChangesLostException e) {
             throw new CommandException(ExitCode.FAILED, String.valueOf(e.getMessage()));
         }
     }
 
-    private Changes.Cursor open(ReadOnlyStave store, ByteEncoding form) {
-        byte[] first = key(prefix, form);
-        return store.changes(first == null ? new byte[0] : first)
-                .keysOnly()
-                .after(after == null ? store.version() : after);
-    }
-
     /** Prints a line immediately. Returns false if the pipe is closed. */
-    private boolean print(Change change, ByteEncoding form) {
+    private boolean print(Change change) {
         String what = change.deleted() ? "delete" : "put";
         terminal.out()
-                .println(change.version() + "\t" + what + "\t"
-                        + (terminal.interactive() ? KeySpaces.readable(change.key(), form) : form.show(change.key())));
+                .println(change.version() + "\t" + what + "\t" + keys.listed(change.key(), terminal.interactive()));
         return !terminal.out().checkError();
     }
 }

@@ -1,10 +1,9 @@
 package io.stave.cli.data;
 
 import io.stave.Stave;
-import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.BytesOptions;
 import io.stave.cli.common.CommandException;
-import io.stave.cli.common.SpaceOption;
+import io.stave.cli.common.KeyOptions;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ProgressReporter;
@@ -32,16 +31,12 @@ import picocli.CommandLine.Parameters;
             "Examples:",
             "  stave delete my-store planet",
             "  stave delete --hex my-store 00ff   a two-byte key",
-            "  stave delete --prefix=user/ my-store"
+            "  stave delete --prefix=user/ my-store",
+            "  stave delete --space=orders --key-type=string,long my-store ann,7"
         })
 public final class DeleteCommand extends StoreCommand {
 
-    @Parameters(
-            index = "1",
-            arity = "0..1",
-            paramLabel = "KEY",
-            description = "The key: text, or '0x' and hexadecimal digits. For other encodings see --utf8, --hex and"
-                    + " --base64.")
+    @Parameters(index = "1", arity = "0..1", paramLabel = "KEY", description = KeyOptions.KEY)
     private @Nullable String key;
 
     @Option(names = "--prefix", paramLabel = "KEY", description = "Delete all keys that start with this.")
@@ -51,7 +46,7 @@ public final class DeleteCommand extends StoreCommand {
     private final BytesOptions bytes = new BytesOptions();
 
     @Mixin
-    private final SpaceOption space = new SpaceOption();
+    private final KeyOptions keys = new KeyOptions(bytes);
 
     public DeleteCommand(Terminal terminal) {
         super(terminal);
@@ -59,26 +54,25 @@ public final class DeleteCommand extends StoreCommand {
 
     @Override
     protected int run(ProgressReporter progress) {
-        ByteEncoding form = bytes.form();
-        byte[] one = key(key, form);
-        byte[] begin = key(prefix, form);
-        if ((one == null) == (begin == null)) {
+        String given = key == null ? prefix : key;
+        if (given == null || (key != null && prefix != null)) {
             throw usage("specify either a key or --prefix");
         }
-        byte[] given = one == null ? begin : one;
+        boolean one = key != null;
+        byte[] stored = one ? keys.space().stored(keys.parse(given)) : keys.storedPrefix(given);
         // An empty prefix is probably an unset shell variable, and would delete everything.
-        if (given == null || given.length == 0 || space.stored(given).length > Stave.MAX_KEY_LENGTH) {
+        if (keys.space().relative(stored).length == 0 || stored.length > Stave.MAX_KEY_LENGTH) {
             throw usage("a key or prefix must be 1 to " + Stave.MAX_KEY_LENGTH + " bytes");
         }
         try (Stave store = openForWriting(false, progress)) {
-            long done = one == null ? store.deletePrefix(space.stored(given)) : store.delete(space.stored(given));
+            long done = one ? store.delete(stored) : store.deletePrefix(stored);
             progress.close();
             if (done == 0) {
                 throw new CommandException(
                         ExitCode.FAILED,
-                        (one == null ? "no key starts with " : "key not found: ") + space.describeMissing(given, form));
+                        (one ? "key not found: " : "no key starts with ") + keys.describeMissing(given, store));
             }
-            terminal.out().println("deleted" + (one == null ? " " + Units.counted(done, "key") : ", version " + done));
+            terminal.out().println("deleted" + (one ? ", version " + done : " " + Units.counted(done, "key")));
         }
         return ExitCode.OK;
     }

@@ -4,6 +4,7 @@ import io.stave.Batch;
 import io.stave.BlobWriter;
 import io.stave.Stave;
 import io.stave.WriteOptions;
+import io.stave.cli.common.SpaceOption;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Instant;
@@ -23,6 +24,7 @@ final class EntryWriter implements AutoCloseable {
     private static final int MAX_REJECTIONS_SHOWN = 20;
 
     private final @Nullable Stave store;
+    private final SpaceOption space;
     private final Batch batch = new Batch();
     private final List<String> rejections = new ArrayList<>();
     private @Nullable BlobWriter large;
@@ -30,8 +32,9 @@ final class EntryWriter implements AutoCloseable {
     private long expired;
     private long rejected;
 
-    /** With a null store, entries are only validated and counted. */
-    EntryWriter(@Nullable Stave store) {
+    /** With a null store, entries are only validated and counted. Their keys are relative to {@code space}. */
+    EntryWriter(@Nullable Stave store, SpaceOption space) {
+        this.space = space;
         this.store = store;
     }
 
@@ -74,14 +77,14 @@ final class EntryWriter implements AutoCloseable {
         if (store == null) {
             return OutputStream.nullOutputStream();
         }
-        BlobWriter writer = store.openWriter(key, writeOptions(expires));
+        BlobWriter writer = store.openWriter(space.stored(key), writeOptions(expires));
         large = writer;
         return writer.stream();
     }
 
     private void add(byte[] key, byte[] value, @Nullable Instant expires) throws MalformedEntryException {
         try {
-            batch.put(key, value, writeOptions(expires));
+            batch.put(space.stored(key), value, writeOptions(expires));
         } catch (IllegalArgumentException e) {
             throw new MalformedEntryException(String.valueOf(e.getMessage()));
         }

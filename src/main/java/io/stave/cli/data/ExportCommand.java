@@ -8,6 +8,7 @@ import io.stave.StoredRecord;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.common.Json;
 import io.stave.cli.common.ReportingVisitor;
+import io.stave.cli.common.SpaceOption;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ProgressReporter;
@@ -20,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code stave export}: writes all entries as JSON Lines. */
@@ -35,6 +37,8 @@ import picocli.CommandLine.Parameters;
                     + " even while another process writes; it fails if a value of more than 16 MiB is"
                     + " replaced meanwhile. Damaged records are reported on standard error and skipped; the exit"
                     + " code is then 3.",
+            "",
+            "With --space, writes only that key space, with keys relative to it, but still reads the whole store.",
             ""
         },
         footer = {
@@ -42,6 +46,7 @@ import picocli.CommandLine.Parameters;
             "Examples:",
             "  stave export my-store > my-store.jsonl",
             "  stave export my-store | gzip > my-store.jsonl.gz",
+            "  stave export --space=users my-store users.jsonl",
             "  stave export my-store | jq -r 'select(.key != null) | .key'"
         })
 public final class ExportCommand extends StoreCommand {
@@ -61,6 +66,9 @@ public final class ExportCommand extends StoreCommand {
             description = "The file to write. Default, or '-': standard output.")
     private @Nullable Path file;
 
+    @Mixin
+    private final SpaceOption space = new SpaceOption();
+
     public ExportCommand(Terminal terminal) {
         super(terminal);
     }
@@ -76,6 +84,9 @@ public final class ExportCommand extends StoreCommand {
             writing.line(() -> {
                 json.writeNumberField("schema", Json.SCHEMA);
                 json.writeStringField("format", FORMAT);
+                if (space.isSelected()) {
+                    json.writeStringField("space", space.name());
+                }
             });
             store.walk(writing);
             writing.line(() -> json.writeNumberField("entries", writing.entries));
@@ -124,7 +135,7 @@ public final class ExportCommand extends StoreCommand {
         public void record(StoredRecord record) {
             done += record.length();
             progress.at(done, total);
-            if (record.fate() != StoredRecord.Fate.LIVE) {
+            if (record.fate() != StoredRecord.Fate.LIVE || !space.contains(record.key())) {
                 return;
             }
             entries++;
@@ -133,7 +144,7 @@ public final class ExportCommand extends StoreCommand {
                     writeLarge(record);
                 } else {
                     byte[] value = record.value();
-                    line(() -> EntryJson.write(json, record.key(), value, record.expiry()));
+                    line(() -> EntryJson.write(json, space.relative(record.key()), value, record.expiry()));
                 }
             } catch (CorruptionException e) {
                 entries--;
@@ -152,7 +163,7 @@ public final class ExportCommand extends StoreCommand {
                     return;
                 }
                 LargeValues.verify(value.stream());
-                writeVerified(key, value.position(0));
+                writeVerified(space.relative(key), value.position(0));
             }
         }
 

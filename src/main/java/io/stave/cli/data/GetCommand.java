@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
         header = "Print the value of a key.",
         description = {
             "",
-            "Writes exactly the bytes of the value to a file or a pipe. On a terminal it shows text where"
+            "Writes exactly the bytes of the value to a file or a pipe, unless an encoding or --value-type is given. On a terminal it shows text where"
                     + " the value is readable, else hexadecimal digits. Takes no lock; if another process has the"
                     + " store open for writing, its latest writes may not be visible yet. Exits with 1 if the key"
                     + " does not exist.",
@@ -32,7 +32,8 @@ import picocli.CommandLine.Option;
             "Examples:",
             "  stave get my-store planet",
             "  stave get my-store 0x00ff > value.bin   a two-byte key, in hexadecimal",
-            "  stave get --json my-store planet        with version and expiry"
+            "  stave get --json my-store planet        with version and expiry",
+            "  stave get --space=jobs --key-type=long my-store 42"
         })
 public final class GetCommand extends KeyCommand {
 
@@ -55,21 +56,22 @@ public final class GetCommand extends KeyCommand {
             if (value == null) {
                 rejectServerStore(store);
                 throw new CommandException(
-                        ExitCode.FAILED, "key not found: " + space.describeMissing(space.relative(key), form()));
+                        ExitCode.FAILED, "key not found: " + keys.describeMissing(keyArgument(), store));
             }
             if (json) {
-                printJson(space.relative(key), value);
+                printJson(keys.space().relative(key), value);
             } else if (!LargeValues.isLarge(value.size())) {
                 print(value.stream().readAllBytes());
             } else {
                 printLarge(value);
             }
         }
+        values.reportMismatches(terminal);
         return ExitCode.OK;
     }
 
     private void printLarge(BlobReader value) throws IOException {
-        if (!raw && (form() != ByteEncoding.AUTO || terminal.interactive())) {
+        if (!raw && (!values.isDefault() || terminal.interactive())) {
             throw new CommandException(
                     ExitCode.FAILED,
                     "the value is " + Units.bytes(value.size())
@@ -79,14 +81,14 @@ public final class GetCommand extends KeyCommand {
     }
 
     private void print(byte[] value) {
-        boolean asked = form() != ByteEncoding.AUTO;
+        boolean asked = !values.isDefault();
         if (raw || (!asked && !terminal.interactive())) {
             terminal.out().write(value, 0, value.length);
             terminal.out().flush();
             return;
         }
         String text = asked ? null : ByteEncoding.text(value);
-        terminal.out().println(text != null && readable(text) ? text.stripTrailing() : form().show(value));
+        terminal.out().println(text != null && readable(text) ? text.stripTrailing() : values.show(value));
     }
 
     /** Multi-line text counts as readable here, although it cannot be passed back as an argument. */
@@ -103,7 +105,14 @@ public final class GetCommand extends KeyCommand {
             if (large) {
                 EntryJson.writeLarge(out, key, value.stream(), value.expiry());
             } else {
-                EntryJson.write(out, key, value.stream().readAllBytes(), value.expiry());
+                byte[] bytes = value.stream().readAllBytes();
+                EntryJson.write(out, key, bytes, value.expiry());
+                if (values.isTyped()) {
+                    out.writeStringField("typedValue", values.show(bytes));
+                }
+            }
+            if (keys.isTyped()) {
+                out.writeStringField("typedKey", keys.show(key));
             }
             out.writeNumberField("version", value.version());
             out.writeEndObject();

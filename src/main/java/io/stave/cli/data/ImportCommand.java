@@ -5,6 +5,7 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.common.CompressionOption;
+import io.stave.cli.common.SpaceOption;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ProgressReporter;
@@ -19,6 +20,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -42,12 +45,17 @@ import picocli.CommandLine.Parameters;
             "",
             "Examples:",
             "  stave import --create new-store my-store.jsonl",
+            "  stave import --space=users my-store users.jsonl",
             "  gunzip -c my-store.jsonl.gz | stave import --create new-store",
             "  echo '{\"key\":\"planet\",\"value\":\"world\"}' | stave import my-store",
             "  echo '{\"planet\":\"world\",\"moon\":\"Io\"}' | stave import --map my-store",
             "  stave import --key-field=id --value-field=text my-store table.csv"
         })
 public final class ImportCommand extends StoreCommand {
+
+    /** The header that {@code export --space} writes. */
+    private static final Pattern EXPORT_OF_SPACE =
+            Pattern.compile("\\{\"schema\":\\d+,\"format\":\"" + ExportCommand.FORMAT + "\",\"space\":(\".*\")}\\s*");
 
     @Parameters(
             index = "1",
@@ -91,6 +99,9 @@ public final class ImportCommand extends StoreCommand {
     @Mixin
     private final CompressionOption compression = new CompressionOption();
 
+    @Mixin
+    private final SpaceOption space = new SpaceOption();
+
     public ImportCommand(Terminal terminal) {
         super(terminal);
     }
@@ -116,11 +127,22 @@ public final class ImportCommand extends StoreCommand {
                         "this is a Redis dump, which must be imported into a running server, not a store: "
                                 + "'stave import " + (file == null ? "-" : file) + "'");
             }
+            if (line != null && !space.isSelected()) {
+                rejectExportOfSpace(line);
+            }
             boolean unused = text.unreadLine();
             if (line != null && line.stripLeading().matches("(?s)[{\\[].*")) {
                 return readJson(text, entry, progress);
             }
             return readTable(text, entry, progress);
+        }
+    }
+
+    /** Its keys are relative, and might overwrite unrelated keys outside the space. */
+    private void rejectExportOfSpace(String firstLine) {
+        Matcher header = EXPORT_OF_SPACE.matcher(firstLine);
+        if (header.matches()) {
+            throw usage("this is an export of a key space: pass --space=" + header.group(1) + ", or another name");
         }
     }
 
@@ -149,7 +171,7 @@ public final class ImportCommand extends StoreCommand {
         long bytes = file == null ? 0 : Files.size(file);
         Options options = compression.storeOptions().createIfMissing(create);
         try (Stave store = dryRun ? null : openForWriting(options, progress);
-                EntryWriter writer = new EntryWriter(store)) {
+                EntryWriter writer = new EntryWriter(store, space)) {
             progress.begin("importing");
             reading.read(writer, () -> progress.at(text.bytesRead(), bytes));
             writer.apply();

@@ -3,6 +3,7 @@ package io.stave.cli.data;
 import io.stave.BlobWriter;
 import io.stave.Stave;
 import io.stave.WriteOptions;
+import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.Durations;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ProgressReporter;
@@ -35,7 +36,8 @@ import picocli.CommandLine.Parameters;
             "  stave put my-store photo --file=photo.jpg  a value from a file",
             "  date | stave put my-store now              a value from standard input",
             "  stave put my-store token abc --ttl=90m     expires after 90 minutes",
-            "  stave put --create new-store key value     creates the store"
+            "  stave put --create new-store key value     creates the store",
+            "  stave put --value-type=long my-store visits 0"
         })
 public final class PutCommand extends KeyCommand {
 
@@ -45,7 +47,8 @@ public final class PutCommand extends KeyCommand {
             index = "2",
             arity = "0..1",
             paramLabel = "VALUE",
-            description = "The value, encoded like the key. Default: read from standard input.")
+            description =
+                    "The value: text, or '0x' and hexadecimal digits. See also --value-type. Default: read from standard input.")
     private @Nullable String value;
 
     @Option(names = "--file", paramLabel = "FILE", description = "Read the value from this file.")
@@ -75,14 +78,25 @@ public final class PutCommand extends KeyCommand {
             throw usage(file + " is a directory");
         }
         if (value != null) {
-            put(key, parse("value", value), InputStream.nullInputStream(), how, progress);
+            put(key, values.parse(value), InputStream.nullInputStream(), how, progress);
         } else {
             try (InputStream in = file == null ? Terminal.in() : Files.newInputStream(file)) {
                 // Read small values before locking the store: the command that produces them may need the lock.
-                put(key, in.readNBytes(Stave.MAX_VALUE_LENGTH), in, how, progress);
+                byte[] begin = in.readNBytes(Stave.MAX_VALUE_LENGTH);
+                put(key, values.isTyped() ? parseTyped(begin, in) : begin, in, how, progress);
             }
         }
         return ExitCode.OK;
+    }
+
+    /** Parses input that holds a typed value as {@code get} prints it. */
+    private byte[] parseTyped(byte[] input, InputStream more) throws IOException {
+        String text = ByteEncoding.text(input);
+        if (text == null || (input.length == Stave.MAX_VALUE_LENGTH && more.read() >= 0)) {
+            throw usage("with --value-type, the input must be UTF-8 text of at most "
+                    + Units.bytes(Stave.MAX_VALUE_LENGTH));
+        }
+        return values.parse(text.replaceFirst("\\r?\\n\\z", ""));
     }
 
     /** Puts a value that consists of {@code begin} followed by the rest of the stream. */

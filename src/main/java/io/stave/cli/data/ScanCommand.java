@@ -5,14 +5,13 @@ import io.stave.CorruptionException;
 import io.stave.Range;
 import io.stave.ReadOnlyStave;
 import io.stave.StoredRecord;
-import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.BytesOptions;
-import io.stave.cli.common.KeySpaces;
+import io.stave.cli.common.KeyOptions;
 import io.stave.cli.common.RangeOptions;
 import io.stave.cli.common.ReportingVisitor;
 import io.stave.cli.common.ScanStopped;
-import io.stave.cli.common.SpaceOption;
 import io.stave.cli.common.StoreCommand;
+import io.stave.cli.common.ValueOptions;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.LineBuffer;
 import io.stave.cli.terminal.ProgressReporter;
@@ -41,7 +40,8 @@ import picocli.CommandLine.Option;
             "  stave scan my-store | less",
             "  stave scan --prefix=user/ --keys my-store",
             "  stave scan --from=2026-01 --to=2026-02 my-store",
-            "  stave scan --limit=10 --hex my-store"
+            "  stave scan --limit=10 --hex my-store",
+            "  stave scan --space=orders --key-type=string,long --prefix=ann my-store"
         })
 public final class ScanCommand extends StoreCommand {
 
@@ -49,7 +49,10 @@ public final class ScanCommand extends StoreCommand {
     private final BytesOptions bytes = new BytesOptions();
 
     @Mixin
-    private final SpaceOption space = new SpaceOption();
+    private final KeyOptions keys = new KeyOptions(bytes);
+
+    @Mixin
+    private final ValueOptions values = new ValueOptions(bytes);
 
     @Mixin
     private final RangeOptions range = new RangeOptions();
@@ -63,12 +66,11 @@ public final class ScanCommand extends StoreCommand {
 
     @Override
     protected int run(ProgressReporter progress) throws IOException {
-        ByteEncoding form = bytes.form();
-        RangeOptions.Bounds bounds = range.bounds(this, space, form);
+        RangeOptions.Bounds bounds = range.bounds(keys);
         try (ReadOnlyStave store = openReadOnly(progress);
                 LineBuffer lines = new LineBuffer(terminal.out())) {
             progress.close();
-            PrintingVisitor listing = new PrintingVisitor(lines, form);
+            PrintingVisitor listing = new PrintingVisitor(lines);
             if (range.limit() <= 0) {
                 return ExitCode.OK;
             }
@@ -80,19 +82,20 @@ public final class ScanCommand extends StoreCommand {
                 }
             });
             return listing.exitCode();
+        } finally {
+            keys.reportMismatches(terminal);
+            values.reportMismatches(terminal);
         }
     }
 
     /** Prints the live records. */
     private final class PrintingVisitor extends ReportingVisitor {
         private final LineBuffer lines;
-        private final ByteEncoding form;
         private long count;
 
-        PrintingVisitor(LineBuffer lines, ByteEncoding form) {
+        PrintingVisitor(LineBuffer lines) {
             super(terminal);
             this.lines = lines;
-            this.form = form;
         }
 
         @Override
@@ -103,17 +106,14 @@ public final class ScanCommand extends StoreCommand {
         }
 
         private void line(byte[] key, String rest) {
-            // Scripts get keys that they can pass back as arguments.
-            boolean readable = terminal.interactive() && !space.isSelected();
-            boolean read =
-                    lines.line((readable ? KeySpaces.readable(key, form) : form.show(space.relative(key))) + rest);
+            boolean read = lines.line(keys.listed(key, terminal.interactive()) + rest);
             if (++count == range.limit() || !read) {
                 throw new ScanStopped();
             }
         }
 
         private String value(StoredRecord record) {
-            return record.inBlob() ? large(record.valueLength()) : form.show(record.value());
+            return record.inBlob() ? large(record.valueLength()) : values.show(record.value());
         }
 
         /** Blobs are too large to print, so they are not read. */
@@ -122,20 +122,20 @@ public final class ScanCommand extends StoreCommand {
         }
 
         void inOrder(ReadOnlyStave store, Range selected) {
-            try (Range.Cursor<byte[]> keys = selected.keys()) {
-                for (byte[] key = next(keys); key != null; key = next(keys)) {
+            try (Range.Cursor<byte[]> cursor = selected.keys()) {
+                for (byte[] key = next(cursor); key != null; key = next(cursor)) {
                     show(store, key);
                 }
             }
         }
 
-        private byte @Nullable [] next(Range.Cursor<byte[]> keys) {
+        private byte @Nullable [] next(Range.Cursor<byte[]> cursor) {
             while (true) {
                 try {
-                    return keys.hasNext() ? keys.next() : null;
+                    return cursor.hasNext() ? cursor.next() : null;
                 } catch (CorruptionException e) {
-                    byte[] key = keys.skipDamage();
-                    report(e, key == null ? "the data after it" : "the key " + form.show(key));
+                    byte[] key = cursor.skipDamage();
+                    report(e, key == null ? "the data after it" : "the key " + keys.inspected(key));
                 }
             }
         }
@@ -147,10 +147,10 @@ public final class ScanCommand extends StoreCommand {
             }
             try (BlobReader value = LargeValues.open(store, key)) {
                 if (value != null) { // null if it expired in the meantime
-                    line(key, "\t" + (value.inBlob() ? large(value.size()) : form.show(all(value))));
+                    line(key, "\t" + (value.inBlob() ? large(value.size()) : values.show(all(value))));
                 }
             } catch (CorruptionException e) {
-                report(e, "the key " + form.show(key));
+                report(e, "the key " + keys.inspected(key));
             }
         }
 

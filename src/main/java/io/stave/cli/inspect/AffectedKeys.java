@@ -138,8 +138,8 @@ public record AffectedKeys(boolean recordsDamaged, long count, List<String> keys
                 + Text.safe(segment));
         keys.stream()
                 .limit(MAX_ROWS)
-                .forEach(key -> printer.line(
-                        Text.shorten(KeySpaces.readable(key, ByteEncoding.AUTO), MAX_KEY_WIDTH, printer.style())));
+                .forEach(key ->
+                        printer.line(KeySpaces.readable(key, ByteEncoding.AUTO, MAX_KEY_WIDTH, printer.style())));
         if (count > MAX_ROWS) {
             printer.line(printer.style()
                     .dim("and " + Units.count(count - MAX_ROWS) + " more; --json lists up to "

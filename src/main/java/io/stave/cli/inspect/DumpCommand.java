@@ -1,6 +1,5 @@
 package io.stave.cli.inspect;
 
-import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.BytesOptions;
 import io.stave.cli.common.Json;
 import io.stave.cli.common.KeySpaces;
@@ -68,6 +67,14 @@ abstract class DumpCommand extends StoreCommand {
     /** Rejects invalid options before anything is printed. */
     void parseOptions() {}
 
+    /** Rewrites the key of a {@link Line} for the table. */
+    String readable(String key) {
+        return KeySpaces.readable(key, bytes.form());
+    }
+
+    /** Prints any notes on the completed listing. */
+    void afterListing() {}
+
     private interface Dump {
         HasAnomalies to(Consumer<Line> out) throws IOException;
     }
@@ -81,11 +88,12 @@ abstract class DumpCommand extends StoreCommand {
                 lines.line(Line.header(style));
             }
             HasAnomalies found = dump.to(line -> {
-                if (!lines.line(json ? Json.line(line) : line.text(style, bytes.form()))) {
+                if (!lines.line(json ? Json.line(line) : line.text(style, readable(line.key())))) {
                     throw new ScanStopped();
                 }
             });
             lines.close();
+            afterListing();
             Anomaly.show(found.anomalies(), new ReportPrinter(terminal.err(), terminal.errStyle()));
             return found.exitCode();
         } catch (ScanStopped brokenPipe) {
@@ -128,11 +136,11 @@ abstract class DumpCommand extends StoreCommand {
         }
 
         /** Formats the record as a table row. */
-        String text(Style style, ByteEncoding form) {
+        String text(Style style, String readableKey) {
             return Text.right(Long.toString(offset), 12)
                     + Text.right(Integer.toString(length), 10)
                     + Text.right(Long.toString(version), 12)
-                    + "  " + Text.left(kind, 9) + (batch ? "+" : " ") + " " + KeySpaces.readable(key, form)
+                    + "  " + Text.left(kind, 9) + (batch ? "+" : " ") + " " + readableKey
                     + (value == null ? "" : style.dim("  = ") + Text.shorten(value, MAX_VALUE_WIDTH, style))
                     + (expires == null ? "" : style.dim("  expires " + expires));
         }

@@ -6,7 +6,6 @@ import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
-import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.TextTable;
 import io.stave.cli.terminal.Units;
 import io.stave.engine.format.manifest.ManifestFile;
@@ -65,7 +64,7 @@ public final class HintDiffCommand extends SingleSegmentCommand<HintDiff.Result>
             table.row(
                     Units.count(difference.offset()),
                     difference.kind().name().toLowerCase(Locale.ROOT),
-                    Text.shorten(KeySpaces.readable(difference.key(), bytes.form()), MAX_KEY_WIDTH, style),
+                    KeySpaces.readable(difference.key(), bytes.form(), MAX_KEY_WIDTH, style),
                     difference.hint(),
                     difference.segment());
         }

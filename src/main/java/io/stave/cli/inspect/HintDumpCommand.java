@@ -1,7 +1,7 @@
 package io.stave.cli.inspect;
 
+import io.stave.cli.common.KeyOptions;
 import io.stave.cli.common.RangeOptions;
-import io.stave.cli.common.SpaceOption;
 import io.stave.cli.terminal.Terminal;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintCursor;
@@ -34,12 +34,13 @@ import picocli.CommandLine.Mixin;
             "Examples:",
             "  stave hint dump my-store 7 | less",
             "  stave hint dump --space=users --prefix=a --limit=10 my-store 7",
+            "  stave hint dump --space=orders --key-type=string,long my-store 7",
             "  stave hint dump my-store 7 | sort -k2 -n | tail   the largest records"
         })
 public final class HintDumpCommand extends DumpCommand {
 
     @Mixin
-    private final SpaceOption space = new SpaceOption();
+    private final KeyOptions keys = new KeyOptions(bytes);
 
     @Mixin
     private final RangeOptions range = new RangeOptions();
@@ -53,13 +54,23 @@ public final class HintDumpCommand extends DumpCommand {
 
     @Override
     void parseOptions() {
-        bounds = range.bounds(this, space, bytes.form());
+        bounds = range.bounds(keys);
         if (range.limit() < 0) {
             throw usage("--limit must not be negative, got " + range.limit());
         }
         if (bounds != null && bounds.to() != null && Arrays.compareUnsigned(bounds.from(), bounds.to()) > 0) {
             throw usage("--from sorts after --to; keys are compared as unsigned bytes");
         }
+    }
+
+    @Override
+    String readable(String key) {
+        return keys.readable(key);
+    }
+
+    @Override
+    void afterListing() {
+        keys.reportMismatches(terminal);
     }
 
     @Override
@@ -108,7 +119,7 @@ public final class HintDumpCommand extends DumpCommand {
                 HintDiff.kind(entry.kind()),
                 false,
                 Line.instant(entry.hasExpiry(), entry.expiry()),
-                bytes.form().show(entry.key()),
+                keys.inspected(entry.key()),
                 -1,
                 null);
     }

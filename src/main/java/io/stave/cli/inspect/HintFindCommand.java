@@ -1,10 +1,9 @@
 package io.stave.cli.inspect;
 
-import io.stave.Stave;
 import io.stave.cli.common.BytesOptions;
+import io.stave.cli.common.KeyOptions;
 import io.stave.cli.common.KeySpaces;
 import io.stave.cli.common.ReportingCommand;
-import io.stave.cli.common.SpaceOption;
 import io.stave.cli.inspect.KeyFindings.Lookup;
 import io.stave.cli.inspect.KeyFindings.Match;
 import io.stave.cli.inspect.KeyFindings.Source;
@@ -13,7 +12,6 @@ import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
-import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.TextTable;
 import io.stave.cli.terminal.Units;
 import java.io.IOException;
@@ -45,6 +43,7 @@ import picocli.CommandLine.Parameters;
             "",
             "Examples:",
             "  stave hint find my-store user/42",
+            "  stave hint find --space=jobs --key-type=long my-store 42",
             "  stave hint find --json my-store user/42 | jq .winner.segment"
         })
 public final class HintFindCommand extends ReportingCommand<KeyFindings> {
@@ -58,14 +57,14 @@ public final class HintFindCommand extends ReportingCommand<KeyFindings> {
     /** The lowest first byte of a server's internal keys. */
     private static final int FIRST_INTERNAL_PREFIX = 0xFA;
 
-    @Parameters(index = "1", paramLabel = "KEY", description = "The key: text, or '0x' and hexadecimal digits.")
+    @Parameters(index = "1", paramLabel = "KEY", description = KeyOptions.KEY)
     private @Nullable String key;
 
     @Mixin
     private final BytesOptions bytes = new BytesOptions();
 
     @Mixin
-    private final SpaceOption space = new SpaceOption();
+    private final KeyOptions keys = new KeyOptions(bytes);
 
     @Option(
             names = "--all",
@@ -83,13 +82,10 @@ public final class HintFindCommand extends ReportingCommand<KeyFindings> {
     @Override
     protected KeyFindings find(ProgressReporter progress) throws IOException {
         rejectStandaloneFile(null);
-        byte[] parsed = space.stored(Objects.requireNonNull(key(key, bytes.form())));
-        if (parsed.length == 0 || parsed.length > Stave.MAX_KEY_LENGTH) {
-            throw usage("a key must have 1 to " + Stave.MAX_KEY_LENGTH + " bytes, got " + parsed.length);
-        }
+        byte[] parsed = keys.storedKey(Objects.requireNonNull(key));
         try (StoreView view = StoreView.open(store())) {
             progress.begin("searching the hints");
-            KeyFindings found = lookUp(view, parsed, progress);
+            KeyFindings found = lookUp(view, parsed, keys.inspected(parsed), progress);
             if (found.status() == Status.ABSENT && !hasServerPrefix(parsed) && isServerStore(view, progress)) {
                 serverKey = "0x00" + HexFormat.of().formatHex(parsed);
             }
@@ -97,9 +93,9 @@ public final class HintFindCommand extends ReportingCommand<KeyFindings> {
         }
     }
 
-    private KeyFindings lookUp(StoreView view, byte[] wanted, ProgressReporter progress) throws IOException {
-        return new KeyFinder(view.directory(), wanted, progress)
-                .find(view.manifest(), bytes.form().show(wanted), Instant.now());
+    private KeyFindings lookUp(StoreView view, byte[] wanted, String shown, ProgressReporter progress)
+            throws IOException {
+        return new KeyFinder(view.directory(), wanted, progress).find(view.manifest(), shown, Instant.now());
     }
 
     /** Whether the first byte is not text, which suggests that the user has already added a prefix. */
@@ -110,7 +106,7 @@ public final class HintFindCommand extends ReportingCommand<KeyFindings> {
 
     private boolean isServerStore(StoreView view, ProgressReporter progress) throws IOException {
         for (String marker : SERVER_MARKERS) {
-            KeyFindings found = lookUp(view, marker.getBytes(StandardCharsets.ISO_8859_1), progress);
+            KeyFindings found = lookUp(view, marker.getBytes(StandardCharsets.ISO_8859_1), marker, progress);
             if (found.status() == Status.LIVE) {
                 return true;
             }
@@ -121,7 +117,8 @@ public final class HintFindCommand extends ReportingCommand<KeyFindings> {
     @Override
     protected void show(KeyFindings found, ReportPrinter printer) {
         Style style = printer.style();
-        printer.heading(Text.shorten(KeySpaces.readable(found.key(), bytes.form()), MAX_KEY_WIDTH, style));
+        printer.heading(
+                keys.isTyped() ? found.key() : KeySpaces.readable(found.key(), bytes.form(), MAX_KEY_WIDTH, style));
         printer.line(verdict(found, style));
         if (serverKey != null) {
             printer.line("This store belongs to a server, which prefixes each key with its namespace.");

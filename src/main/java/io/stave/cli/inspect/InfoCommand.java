@@ -224,7 +224,7 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
         TextTable table = new TextTable("key", ">key size", ">value size", "segment file");
         for (StoreFindings.LargeEntry big : biggest) {
             table.row(
-                    Text.shorten(KeySpaces.readable(big.key(), bytes.form()), MAX_KEY_WIDTH, printer.style()),
+                    KeySpaces.readable(big.key(), bytes.form(), MAX_KEY_WIDTH, printer.style()),
                     Units.bytes(big.keyLength()),
                     Units.bytes(big.valueLength()),
                     big.segment());

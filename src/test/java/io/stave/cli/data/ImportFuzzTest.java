@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.TestDepth;
 import io.stave.cli.common.CommandException;
+import io.stave.cli.common.SpaceOption;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -37,7 +38,7 @@ class ImportFuzzTest {
             Random random = new Random(seed);
             byte[] file = damaged(random);
             try (TextInput text = new TextInput(new ByteArrayInputStream(file), StandardCharsets.UTF_8);
-                    EntryWriter writer = new EntryWriter(null)) {
+                    EntryWriter writer = new EntryWriter(null, new SpaceOption())) {
                 EntryBuilder entry = new EntryBuilder(text, "key", "value");
                 if (random.nextBoolean()) {
                     new JsonEntries(text, entry, random.nextInt(4) == 0).read(writer, () -> {});
