@@ -19,6 +19,9 @@ public final class CorruptionException extends StaveException {
     private static final String DEFAULT_ADVICE =
             "Keep a copy of the store as it is and check the disk; then run 'stave verify' for the remedy.";
 
+    /** What is found in place of a missing file, which has no offset to report. */
+    private static final String NO_FILE = "no file";
+
     private final String file;
     private final long offset;
     private final String expected;
@@ -62,8 +65,8 @@ public final class CorruptionException extends StaveException {
     public CorruptionException(
             String file, long offset, String expected, String actual, String advice, @Nullable Throwable cause) {
         super(
-                file + " is corrupt at offset " + offset + ": expected " + expected + ", found " + actual + ". "
-                        + advice,
+                file + (NO_FILE.equals(actual) ? " is missing" : " is corrupt at offset " + offset) + ": expected "
+                        + expected + ", found " + actual + ". " + advice,
                 cause);
         this.file = Objects.requireNonNull(file, "file");
         this.offset = offset;

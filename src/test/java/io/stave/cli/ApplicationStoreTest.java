@@ -2,18 +2,24 @@ package io.stave.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Codec;
+import io.stave.CorruptionException;
 import io.stave.Durability;
 import io.stave.Options;
+import io.stave.ReadOnlyStave;
 import io.stave.Stave;
 import io.stave.TypedStave;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -201,10 +207,11 @@ class ApplicationStoreTest {
         assertHas("Largest entries after compression", page);
         assertHas("zstd, ratio 0\\.", page);
         assertHas("(?s)orders 1,000 .*key key size value size segment \\[orders] o", page);
-        List<Double> tiles = find("[\\d.]+(?= KiB on disk| KiB live,|×)", page).stream()
-                .map(Double::valueOf)
-                .toList();
-        assertEquals(tiles.get(0) / tiles.get(1), tiles.get(2), 0.02);
+        assertHas("segment live garbage expired tombstones bytes", page);
+        try (ReadOnlyStave open = Stave.openReadOnly(store)) {
+            double metric = open.stats().space().amplification();
+            assertHas(String.format(Locale.ROOT, " %.2f× space amplification", metric), page);
+        }
     }
 
     @Test
@@ -212,5 +219,60 @@ class ApplicationStoreTest {
         damageValues("Kahn");
         assertHas("% damaged", report(3));
         assertHas("% +damaged", run(3, "info", store));
+    }
+
+    @Test
+    void noSpaceIsPromisedFromADamagedSegment() throws IOException {
+        damageValues("Kahn");
+        run(0, "delete", "--space=orders", "--prefix=o1", store); // these tombstones must outlive segment 1
+        long promised = Long.parseLong(find("(?<=\"reclaimableBytes\" : )\\d+", run(3, "info", "--json", store))
+                .get(0));
+
+        assertTrue(promised < 100, () -> promised + " bytes");
+        assertHas("skips 1 damaged segment", run(3, "info", store));
+        assertHas("skips 1 damaged segment", report(3));
+    }
+
+    @Test
+    void scanLeadsToVerifyWhichNamesTheDamagedKeys() throws IOException {
+        damageValues("Byron", "Kahn", "another");
+        try (ReadOnlyStave open = Stave.openReadOnly(store);
+                var entries = open.range(null, null).entries()) {
+            assertHas(
+                    "'stave verify' names it",
+                    assertThrows(CorruptionException.class, () -> entries.forEach(entry -> {}))
+                            .getMessage());
+        }
+        assertEquals(List.of("[users] bob", "[users2] ada"), find("\\[.*", run(3, "verify", store)));
+    }
+
+    @Test
+    void verifyReadsTheKeyFromTheDamagedRecordIfThereIsNoHint() throws IOException {
+        Files.delete(store.resolve("0000000000000001.hint"));
+        damageValues("Kahn");
+        assertHas("\\[users] bob\\s+read from the record", run(3, "verify", store));
+
+        Path segment = store.resolve("0000000000000001.seg");
+        byte[] bytes = Files.readAllBytes(segment);
+        bytes[new String(bytes, StandardCharsets.ISO_8859_1).indexOf("users\0bob") - 4]++; // the key's length
+        Files.write(segment, bytes);
+        assertEquals(List.of(), find("\\[.*", run(3, "verify", store)));
+    }
+
+    @Test
+    void verifyNamesADamagedKeyOfTheActiveSegment() throws IOException {
+        try (Stave open = Stave.open(store)) {
+            open.space("users").typed(Codec.STRING, Codec.STRING).put("dee", "Hock");
+            open.space("users").typed(Codec.STRING, Codec.STRING).put("eve", "Online");
+            open.space("users").typed(Codec.STRING, Codec.STRING).put("fay", "Wray");
+            try (RandomAccessFile file =
+                    new RandomAccessFile(store.resolve("0000000000000002.seg").toFile(), "rw")) {
+                byte[] start = new byte[512];
+                file.readFully(start);
+                file.seek(new String(start, StandardCharsets.ISO_8859_1).indexOf("Hock"));
+                file.write('?');
+                assertEquals(List.of("[users] dee"), find("\\[.*", run(3, "verify", store)));
+            }
+        }
     }
 }

@@ -106,7 +106,7 @@ class CompressionCommandsTest {
         String finding =
                 "the " + damaged + " copy of the compression dictionary is damaged, and the " + intact + " is intact";
         String verify = runDamaged("verify", store);
-        assertContains(verify, finding, "loses no value", "stave repair STORE");
+        assertContains(verify, finding, "loses no value", "stave repair " + store);
         assertFalse(verify.contains("is wrong"), verify);
         assertContains(runDamaged("segment", "show", segment()), finding, "300 are readable");
         assertContains(runDamaged("segment", "verify", standaloneSegment()), finding, "copy the file again");

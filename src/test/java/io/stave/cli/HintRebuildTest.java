@@ -67,7 +67,7 @@ class HintRebuildTest {
                         .get(0)
                         .contains(first.getFileName() + " is corrupt at offset 84: expected a record with"),
                 run.err());
-        assertTrue(clientViolations.get(1).contains(second.getFileName() + " is corrupt")
+        assertTrue(clientViolations.get(1).contains(second.getFileName() + " is missing")
                 && run.err().contains("no file"));
         assertEquals(segments.size() - 2, run.out().lines().count(), run.out());
         assertArrayEquals(kept, Files.readAllBytes(hint(first)), "the hint of the corrupt segment is left unchanged");

@@ -249,7 +249,7 @@ class ImportTest {
                     run.err().contains("neither JSON nor a table with columns for keys and values; line 1"), run.err());
             assertFalse(Files.exists(store()));
         }
-        assertTrue(load(new byte[] {0x1F, (byte) 0x8B, 8, 0}).err().contains("gunzip -c FILE | stave import"));
+        assertTrue(load(new byte[] {0x1F, (byte) 0x8B, 8, 0}).err().contains("gunzip -c"));
         assertTrue(load(TABLE.getBytes(StandardCharsets.UTF_16LE)).err().contains("try --encoding UTF-16LE"));
         assertEquals("put 0 entries\n", load("").out());
     }

@@ -118,6 +118,24 @@ class RemediesTest {
     }
 
     @Test
+    void remedyNamesTheDirectory() throws IOException {
+        sample.damage(".seg", "value of old9");
+        for (String command : List.of("verify", "info", "segment verify", "hint verify")) {
+            assertContains("run 'stave repair " + sample.path + "'", sample.run(3, command.split(" ")));
+        }
+    }
+
+    @Test
+    void missingFileIsNotCalledCorrupt() throws IOException {
+        Path segment = sample.files(".seg").get(0);
+        Files.delete(segment);
+        assertContains(segment.getFileName() + "\n    expected", sample.run(3, "verify"));
+        Files.delete(sample.path.resolve("MANIFEST"));
+        assertContains("MANIFEST is missing", sample.refusal());
+        assertContains("MANIFEST is missing", sample.run(3, "verify"));
+    }
+
+    @Test
     void renamingFileBack() throws IOException {
         Path segment = sample.files(".seg").get(0);
         Path renamed = Files.move(segment, segment.resolveSibling("00000000000000ff.seg"));

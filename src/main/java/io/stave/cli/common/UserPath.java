@@ -1,5 +1,6 @@
 package io.stave.cli.common;
 
+import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -15,7 +16,26 @@ public final class UserPath {
     /** Every store, server or backup directory contains one of these. */
     private static final List<String> DATA_MARKERS = List.of("MANIFEST", "store", "cluster", "stave-backups");
 
+    /** A path that needs no quotes in any shell. */
+    private static final Pattern PLAIN =
+            Pattern.compile("[\\p{L}\\p{N}_./:@+" + (File.separatorChar == '\\' ? "\\\\" : "") + "-]+");
+
+    /** The other characters that every shell takes literally within double quotes. */
+    private static final Pattern QUOTABLE = Pattern.compile("[\\p{M} #&'()*,;<=>?\\[\\]{|}~]");
+
     private UserPath() {}
+
+    /**
+     * Formats a path for a command that the user may copy, or returns the placeholder if no quoting suits every shell.
+     */
+    public static String asArgument(Path path, String placeholder) {
+        String text = path.toString();
+        text = text.isEmpty() ? "." : text.startsWith("-") ? "./" + text : text;
+        if (PLAIN.matcher(text).matches()) {
+            return text;
+        }
+        return PLAIN.matcher(QUOTABLE.matcher(text).replaceAll("_")).matches() ? '"' + text + '"' : placeholder;
+    }
 
     /**
      * Parses a path. Rejects an unexpanded {@code ~/data} unless it exists, since the data would otherwise end up in a

@@ -101,7 +101,7 @@ final class TextInput extends Reader {
     private static Charset guessCharset(String hex) {
         if (hex.startsWith("1f8b")) {
             throw new CommandException(
-                    ExitCode.FAILED, "the file is compressed: use 'gunzip -c FILE | stave import STORE'");
+                    ExitCode.FAILED, "the file is compressed: pipe it into this command through 'gunzip -c'");
         }
         if (hex.startsWith("504b0304")) {
             throw new CommandException(

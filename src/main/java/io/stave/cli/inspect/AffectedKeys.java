@@ -2,6 +2,7 @@ package io.stave.cli.inspect;
 
 import io.stave.CorruptionException;
 import io.stave.cli.common.ByteEncoding;
+import io.stave.cli.common.Json.OmitIfNull;
 import io.stave.cli.common.KeySpaces;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Text;
@@ -13,11 +14,15 @@ import io.stave.engine.format.hint.HintWalk;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.ReadableFile;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.agrona.collections.IntHashSet;
@@ -28,8 +33,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param recordsDamaged whether their records are damaged, rather than just their hint entries
  * @param keys the first of them, in the order of the segment
+ * @param unverified true if no hint lists the key, so that it was read from the damaged record; otherwise null
  */
-public record AffectedKeys(boolean recordsDamaged, long count, List<String> keys) {
+public record AffectedKeys(
+        boolean recordsDamaged,
+        long count,
+        List<String> keys,
+        @OmitIfNull @Nullable Boolean unverified) {
 
     private static final int MAX_KEYS = 1000;
     private static final int MAX_ROWS = 10;
@@ -47,7 +57,7 @@ public record AffectedKeys(boolean recordsDamaged, long count, List<String> keys
 
         @Nullable
         AffectedKeys result(boolean recordsDamaged) {
-            return count == 0 ? null : new AffectedKeys(recordsDamaged, count, List.copyOf(keys));
+            return count == 0 ? null : new AffectedKeys(recordsDamaged, count, List.copyOf(keys), null);
         }
     }
 
@@ -100,6 +110,34 @@ public record AffectedKeys(boolean recordsDamaged, long count, List<String> keys
         }
     }
 
+    /**
+     * The key of the first damaged record of a segment without a usable hint. Returns null unless the record's lengths
+     * lead to an intact record or to the end, which shows that they are not what is damaged.
+     */
+    static @Nullable AffectedKeys ofFirstDamagedRecord(SegmentFiles files, ReadableFile segment, SegmentFindings found)
+            throws IOException {
+        long offset = found.anomalies().get(found.anomalies().size() - 1).offset();
+        ByteBuffer head = ByteBuffer.allocate(RecordFormat.length(RecordFormat.MAX_KEY, 0, true))
+                .order(ByteOrder.LITTLE_ENDIAN);
+        int unused = segment.read(head, offset);
+        int flags = RecordFormat.flags(head, 0);
+        int keyLength = RecordFormat.keyLength(head, 0);
+        int valueLength = RecordFormat.valueLength(head, 0);
+        long next = offset + RecordFormat.valueOffset(0, flags, keyLength) + valueLength;
+        if (offset < SegmentHeader.LENGTH || keyLength == 0 || valueLength < 0 || next > found.synced()) {
+            return null;
+        }
+        ListedSegment listed = Objects.requireNonNull(files.listed());
+        SegmentWalk walk = new SegmentWalk();
+        walk.open(segment, listed.storeId(), listed.id(), next, found.synced());
+        if (next < found.synced() && !reaches(walk, next) && walk.offset() == next) {
+            return null;
+        }
+        int keyAt = RecordFormat.keyOffset(0, flags);
+        byte[] key = Arrays.copyOfRange(head.array(), keyAt, keyAt + keyLength);
+        return new AffectedKeys(true, 1, List.of(ByteEncoding.AUTO.show(key)), true);
+    }
+
     /** All keys of the hint; null if there are none, or the hint is missing or damaged too. */
     static @Nullable AffectedKeys ofMissingSegment(SegmentFiles files) {
         KeyCollector affected = new KeyCollector();
@@ -140,6 +178,12 @@ public record AffectedKeys(boolean recordsDamaged, long count, List<String> keys
                 .limit(MAX_ROWS)
                 .forEach(key ->
                         printer.line(KeySpaces.readable(key, ByteEncoding.AUTO, MAX_KEY_WIDTH, printer.style())));
+        if (unverified != null) {
+            printer.line(
+                    printer.style()
+                            .dim(
+                                    "read from the record, as there is no usable hint: the key may be damaged too, and so may later records"));
+        }
         if (count > MAX_ROWS) {
             printer.line(printer.style()
                     .dim("and " + Units.count(count - MAX_ROWS) + " more; --json lists up to "

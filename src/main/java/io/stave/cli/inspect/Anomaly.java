@@ -3,6 +3,7 @@ package io.stave.cli.inspect;
 import io.stave.CorruptionException;
 import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.KeySpaces;
+import io.stave.cli.common.UserPath;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
@@ -14,14 +15,13 @@ import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.recovery.OrphanFiles;
 import io.stave.engine.repair.DictionaryCopies;
-import java.io.File;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 
 /**
  * A problem found in a store file, with its consequences and the suggested fix.
@@ -62,6 +62,8 @@ public record Anomaly(
     /** What is expected of a file whose header is intact but has an unknown format version. */
     static final String SUPPORTED_VERSION = "a format version that this release reads";
 
+    private static final String NO_FILE = "no file";
+
     private static final String COPY_AGAIN = "copy the file again, or inspect the original in the store";
 
     /** What to do with a file that was given to the wrong command, by its magic. */
@@ -70,19 +72,20 @@ public record Anomaly(
             "STAVEHNT", "this is a hint: inspect it with 'stave hint'",
             "STAVEMAN", "this is a MANIFEST: inspect its store with 'stave info'");
 
-    private static final Pattern PLAIN_PATH =
-            Pattern.compile("(?!-)[\\p{L}\\p{N}_./:@+ " + (File.separatorChar == '\\' ? "\\\\" : "") + "-]+");
-
     /** Prints each anomaly with all its details. */
     static void show(List<Anomaly> anomalies, ReportPrinter printer) {
         Style style = printer.style();
         for (Anomaly anomaly : anomalies) {
             String mark = anomaly.isCorruption() ? style.bad(style.cross()) : style.dim(style.dot());
-            printer.line(
-                    mark + " " + style.bold(Text.safe(anomaly.file) + " at offset " + Units.count(anomaly.offset)));
+            printer.line(mark + " " + style.bold(Text.safe(anomaly.location())));
             anomaly.details()
                     .forEach((name, what) -> printer.line("  " + style.dim(Text.left(name, 10)) + Text.safe(what)));
         }
+    }
+
+    /** Returns the file, and the offset unless the file is missing. */
+    public String location() {
+        return actual.equals(NO_FILE) ? file : file + " at offset " + Units.count(offset);
     }
 
     /** Returns the details by display label. */
@@ -134,11 +137,12 @@ public record Anomaly(
                 + "' while no writer has the store open, or restart the writer and let it run";
     }
 
-    /** A path that a shell might interpret is left out, because no quoting suits every shell. */
     private static String rebuildCommand(SegmentFiles files, long segmentId) {
-        String store = files.directory().path().toString();
-        String shown = store.isEmpty() ? "." : PLAIN_PATH.matcher(store).matches() ? store : "STORE";
-        return "stave hint rebuild " + (shown.contains(" ") ? '"' + shown + '"' : shown) + " " + segmentId;
+        return "stave hint rebuild " + UserPath.asArgument(files.directory().path(), "STORE") + " " + segmentId;
+    }
+
+    private static String runRepair(StoreDirectory store) {
+        return "run 'stave repair " + UserPath.asArgument(store.path(), "STORE") + "'";
     }
 
     /** A segment without a hint. */
@@ -147,7 +151,7 @@ public record Anomaly(
         String expected = sealed ? "a hint for each sealed segment" : "no hint until the segment is sealed";
         String recovery = sealed ? RECOVERY_SCANS_SEGMENT : "the next open scans the segment";
         String advice = sealed ? rebuild(files, segment) : "none needed";
-        return new Anomaly(Severity.HARMLESS, files.hint(), 0, expected, "no file", recovery, advice);
+        return new Anomaly(Severity.HARMLESS, files.hint(), 0, expected, NO_FILE, recovery, advice);
     }
 
     /** A hint that passes verification but does not match its segment. */
@@ -162,7 +166,7 @@ public record Anomaly(
     }
 
     /** Unusable tables of the keydir image, given the reason for each by file name. */
-    static Anomaly tables(Map<String, String> reasons) {
+    static Anomaly tables(StoreDirectory store, Map<String, String> reasons) {
         Map.Entry<String, String> first = reasons.entrySet().iterator().next();
         String others = reasons.size() == 1 ? "" : "; " + reasons.size() + " tables are unusable, which --json lists";
         return hint(
@@ -171,32 +175,34 @@ public record Anomaly(
                 "a usable table of the keydir image",
                 first.getValue() + others,
                 "no data is lost: an open loads these keys from the hints, which takes longer",
-                "run 'stave repair STORE' while no writer has the store open, or restart the writer and let it run");
+                runRepair(store) + " while no writer has the store open, or restart the writer and let it run");
     }
 
     /** Damage in a segment. */
-    static Anomaly of(CorruptionException damage, boolean hintGood) {
+    static Anomaly of(StoreDirectory store, CorruptionException damage, boolean hintGood) {
         if (damage.file().equals(ManifestFile.NAME)) {
-            return unlisted(damage);
+            return unlisted(store, damage);
         }
         String recovery = hintGood
                 ? "the store opens normally from the hint; reading a damaged key fails, and merges skip the segment"
                 : "opening the store for writing fails and changes nothing";
-        String advice =
-                "restore the file from a backup, or run 'stave repair STORE', which keeps all intact records and lists what is lost; also check the disk";
+        String advice = "restore the file from a backup, or " + runRepair(store)
+                + ", which keeps all intact records and lists what is lost; also check the disk";
         return lost(damage, recovery, advice);
     }
 
     /** Damage to one or both copies of the dictionary of a compressed segment. */
-    static Anomaly dictionary(String file, DictionaryCopies copies, boolean inStore, boolean hintGood) {
+    static Anomaly dictionary(
+            StoreDirectory store, String file, DictionaryCopies copies, boolean inStore, boolean hintGood) {
         long offset = copies.firstIntact() ? copies.recordsTo() : SegmentHeader.LENGTH;
         String expected = "two intact copies of the compression dictionary";
         String recovery = copies.isLost()
                 ? "every compressed value of this segment is lost; its uncompressed values and other segments are not affected"
                 : "this loses no value: reads use the intact copy";
         String advice = copies.isLost()
-                ? "restore the file from a backup, or run 'stave repair STORE', which drops those values; with --dry-run it only lists their keys; also check the disk"
-                : "run 'stave repair STORE', which restores the damaged copy; also check the disk";
+                ? "restore the file from a backup, or " + runRepair(store)
+                        + ", which drops those values; with --dry-run it only lists their keys; also check the disk"
+                : runRepair(store) + ", which restores the damaged copy; also check the disk";
         if (inStore) {
             recovery += hintGood
                     ? ". Merges skip the segment until it is repaired"
@@ -224,10 +230,11 @@ public record Anomaly(
     }
 
     /** Files that are newer than the MANIFEST, or belong to another store. */
-    static Anomaly unlisted(CorruptionException mismatch) {
+    static Anomaly unlisted(StoreDirectory store, CorruptionException mismatch) {
         String advice = mismatch.file().equals(ManifestFile.NAME)
-                ? "run 'stave repair STORE', which rebuilds the MANIFEST from the segments"
-                : "move the file out of the directory; if it is the MANIFEST that came from elsewhere, delete that and run 'stave repair STORE'";
+                ? runRepair(store) + ", which rebuilds the MANIFEST from the segments"
+                : "move the file out of the directory; if it is the MANIFEST that came from elsewhere, delete that and "
+                        + runRepair(store);
         if (String.valueOf(mismatch.getMessage()).endsWith(OrphanFiles.CHECKPOINT_ADVICE)) {
             advice = OrphanFiles.CHECKPOINT_ADVICE;
         }
@@ -235,10 +242,10 @@ public record Anomaly(
     }
 
     /** A segment that is listed in the MANIFEST but missing. */
-    static Anomaly missing(ListedSegment segment) {
+    static Anomaly missing(StoreDirectory store, ListedSegment segment) {
         String length = segment.isSealed() ? " of " + segment.length() + " bytes" : "";
         String expected = "a segment" + length + " that the MANIFEST lists";
-        return of(new CorruptionException(SegmentNames.segment(segment.id()), 0, expected, "no file"), false);
+        return of(store, new CorruptionException(SegmentNames.segment(segment.id()), 0, expected, NO_FILE), false);
     }
 
     /** A torn tail after the last sync marker, left by a crash or by a write in progress. */

@@ -120,7 +120,7 @@ public final class HintDiff {
         } catch (BadHintException e) {
             anomalies.add(Anomaly.hint(files, e, Anomaly.RECOVERY_SCANS_SEGMENT));
         } catch (CorruptionException e) {
-            anomalies.add(Anomaly.of(e, anomalies.isEmpty()));
+            anomalies.add(Anomaly.of(files.directory(), e, anomalies.isEmpty()));
         }
         return new Result(
                 HintFindings.SegmentRef.of(segment), compared, count, List.copyOf(differences), List.copyOf(anomalies));

@@ -32,7 +32,7 @@ final class HintInspector {
     HintInspector requireSegment() throws IOException {
         ListedSegment listed = files.listed();
         if (listed != null && !files.directory().exists(files.segment())) {
-            anomalies.add(Anomaly.missing(listed));
+            anomalies.add(Anomaly.missing(files.directory(), listed));
         }
         return this;
     }

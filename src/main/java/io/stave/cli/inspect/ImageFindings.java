@@ -24,7 +24,7 @@ public record ImageFindings(int tables, int usable, long bytes, long recordsBehi
     static @Nullable ImageFindings find(StoreDirectory directory, List<Anomaly> anomalies) throws IOException {
         ImageInspection found = ImageInspection.of(directory);
         if (!found.unusable().isEmpty()) {
-            anomalies.add(Anomaly.tables(found.unusable()));
+            anomalies.add(Anomaly.tables(directory, found.unusable()));
         } else if (found.usable() == 0) {
             return null;
         }

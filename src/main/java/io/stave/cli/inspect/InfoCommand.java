@@ -82,7 +82,7 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
             keySpaces(entries.keySpaces(), printer);
             biggest(entries.biggest(), printer);
         }
-        merge(found.merge(), printer);
+        merge(found, printer);
         recovery(found.recovery(), printer);
         found.showAnomalies(printer);
     }
@@ -169,7 +169,7 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
                     Bars.parts(segment.live(), dead, scale, BAR_WIDTH, style),
                     Units.bytes(segment.bytes()),
                     Units.percent(segment.live(), segment.live() + dead),
-                    found.isDamaged(segment) ? style.bad("damaged") : segment.state(),
+                    segment.damaged() ? style.bad("damaged") : segment.state(),
                     hint(found.isHintValid(segment), style));
         }
         printer.table(table);
@@ -232,13 +232,18 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
         printer.table(table);
     }
 
-    private static void merge(MergePlan plan, ReportPrinter printer) {
+    private static void merge(StoreFindings found, ReportPrinter printer) {
+        MergePlan plan = found.merge();
         printer.heading("merge");
         printer.line(
                 plan.isEmpty()
                         ? "'stave merge' would free nothing"
                         : "'stave merge' would free " + printer.style().bold(Units.bytes(plan.reclaimableBytes()))
                                 + ", and copy " + Units.bytes(plan.liveBytes()));
+        String skipped = found.skippedByMerge();
+        if (skipped != null) {
+            printer.line(skipped);
+        }
     }
 
     private static void recovery(StoreFindings.Recovery recovery, ReportPrinter printer) {

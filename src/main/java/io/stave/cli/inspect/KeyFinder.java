@@ -120,13 +120,13 @@ final class KeyFinder {
             ends = new LogTailer(directory).ends(log, manifest, true);
         } catch (CorruptionException e) {
             probes.forEach(probe -> probe.complete = false);
-            probes.get(0).anomalies.add(Anomaly.of(e, false));
+            probes.get(0).anomalies.add(Anomaly.of(directory, e, false));
             return;
         } catch (NoSuchFileException e) {
             for (Probe probe : probes) {
                 probe.complete = false;
                 if (!directory.exists(probe.files.segment())) {
-                    probe.anomalies.add(Anomaly.missing(probe.segment));
+                    probe.anomalies.add(Anomaly.missing(directory, probe.segment));
                 }
             }
             return;
@@ -245,11 +245,11 @@ final class KeyFinder {
             } catch (CorruptionException e) {
                 if (e.offset() < synced) {
                     complete = false;
-                    anomalies.add(Anomaly.of(e, false));
+                    anomalies.add(Anomaly.of(directory, e, false));
                 }
             } catch (NoSuchFileException e) {
                 complete = false;
-                anomalies.add(Anomaly.missing(segment));
+                anomalies.add(Anomaly.missing(directory, segment));
             }
         }
 
@@ -283,9 +283,9 @@ final class KeyFinder {
                 RecordCursor unused = walk.next();
                 return null;
             } catch (CorruptionException e) {
-                return Anomaly.of(e, true);
+                return Anomaly.of(directory, e, true);
             } catch (NoSuchFileException e) {
-                return Anomaly.missing(segment);
+                return Anomaly.missing(directory, segment);
             }
         }
 

@@ -12,6 +12,7 @@ import io.stave.engine.format.segment.SegmentScanner;
 import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.format.segment.SyncMarkerSearch;
 import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.repair.DictionaryCopies;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SegmentInspector {
 
+    private final StoreDirectory directory;
     private final @Nullable ListedSegment segment;
     private final boolean hintGood;
     private final RecordVisitor visitor;
@@ -37,12 +39,10 @@ final class SegmentInspector {
     private long synced;
     private String digest = "";
 
-    /**
-     * Passes each record to the visitor. {@code hintGood} determines how recovery would react to damage. The segment is
-     * null for a standalone file.
-     */
-    SegmentInspector(@Nullable ListedSegment segment, boolean hintGood, RecordVisitor also) {
-        this.segment = segment;
+    /** Passes each record to the visitor. {@code hintGood} determines how recovery would react to damage. */
+    SegmentInspector(SegmentFiles files, boolean hintGood, RecordVisitor also) {
+        this.directory = files.directory();
+        this.segment = files.listed();
         this.hintGood = hintGood;
         this.visitor = also;
     }
@@ -53,7 +53,7 @@ final class SegmentInspector {
         boolean hintGood =
                 files.listed() != null && new HintInspector(files).find(null).trusted();
         try (ReadableFile file = files.directory().open(files.segment())) {
-            return new SegmentInspector(files.listed(), hintGood, also).find(file, share);
+            return new SegmentInspector(files, hintGood, also).find(file, share);
         }
     }
 
@@ -66,7 +66,7 @@ final class SegmentInspector {
             anomalies.add(
                     segment == null
                             ? Anomaly.standalone(file.name(), e.offset(), e.expected(), e.actual())
-                            : Anomaly.of(e, hintGood));
+                            : Anomaly.of(directory, e, hintGood));
         } catch (FormatVersionException e) {
             if (segment != null) {
                 throw e;
@@ -126,7 +126,7 @@ final class SegmentInspector {
 
     /** Reports a damaged dictionary. If one copy is intact, also verifies the records, which a scan might not reach. */
     private void readDespite(DictionaryCopies damaged, ReadableFile file, SegmentHeader read) throws IOException {
-        anomalies.add(Anomaly.dictionary(file.name(), damaged, segment != null, hintGood));
+        anomalies.add(Anomaly.dictionary(directory, file.name(), damaged, segment != null, hintGood));
         verifiedTo = SegmentHeader.LENGTH;
         if (segment != null) {
             requireLength(segment, file);

@@ -62,8 +62,8 @@ final class StoreCheck {
         SegmentFiles files = new SegmentFiles(view.directory(), segment);
         String state = segment.isSealed() ? "sealed" : "active";
         if (file == null) {
-            anomalies.add(Anomaly.missing(segment));
-            AffectedKeys lost = segments || !segment.isSealed() ? null : AffectedKeys.ofMissingSegment(files);
+            anomalies.add(Anomaly.missing(view.directory(), segment));
+            AffectedKeys lost = !segment.isSealed() ? null : AffectedKeys.ofMissingSegment(files);
             checked.add(
                     new VerifyResult.SegmentResult(segment.id(), files.segment(), state, 0, null, false, null, lost));
             return;
@@ -71,7 +71,7 @@ final class StoreCheck {
         int before = anomalies.size();
         HintFindings hint = new HintInspector(files).find(null);
         SegmentFindings found =
-                segments ? new SegmentInspector(segment, hint.trusted(), record -> {}).find(file, null) : null;
+                segments ? new SegmentInspector(files, hint.trusted(), record -> {}).find(file, null) : null;
         boolean sound = found == null || found.anomalies().stream().noneMatch(Anomaly::isCorruption);
         if (found != null) {
             anomalies.addAll(found.anomalies());
@@ -90,19 +90,23 @@ final class StoreCheck {
                 found == null ? hint.entryCount() : recordCount(found),
                 found == null ? null : sound,
                 hintState,
-                segments || anomalies.size() == before ? null : affectedKeys(files, hint, file)));
+                anomalies.size() == before ? null : affectedKeys(files, hint, file, found)));
         done += file.length();
         progress.at(done, total());
     }
 
-    private @Nullable AffectedKeys affectedKeys(SegmentFiles files, HintFindings hint, ReadableFile file)
+    private @Nullable AffectedKeys affectedKeys(
+            SegmentFiles files, HintFindings hint, ReadableFile file, @Nullable SegmentFindings found)
             throws IOException {
-        if (hint.isMissing()) {
+        if (found == null && !hint.trusted()) {
+            return hint.isMissing() ? null : AffectedKeys.ofDamagedHint(files, file, view.manifest());
+        }
+        if (found != null && found.exitCode() == ExitCode.OK) {
             return null;
         }
-        return hint.trusted()
+        return found == null || hint.trusted()
                 ? AffectedKeys.ofDamagedSegment(files, file)
-                : AffectedKeys.ofDamagedHint(files, file, view.manifest());
+                : AffectedKeys.ofFirstDamagedRecord(files, file, found);
     }
 
     /** An active segment's file is preallocated, so its length is that of the records known to have been written. */

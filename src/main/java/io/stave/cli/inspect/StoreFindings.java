@@ -54,9 +54,12 @@ public record StoreFindings(
         List<Anomaly> anomalies)
         implements HasAnomalies {
 
-    /** Whether a merge or this inspection has found damage in a segment. */
-    public boolean isDamaged(Segment segment) {
-        return segment.damaged() || hasProblem(segment.file());
+    /** Returns a sentence on the damaged segments that a merge would skip, or null if there are none. */
+    public @Nullable String skippedByMerge() {
+        long damaged = segments.stream().filter(Segment::damaged).count();
+        return damaged == 0
+                ? null
+                : "A merge skips " + Units.counted(damaged, "damaged segment") + " until the store is repaired.";
     }
 
     /** Whether a segment's hint has passed every check so far; null if it has none. */
@@ -106,6 +109,7 @@ public record StoreFindings(
     /**
      * Statistics of one segment.
      *
+     * @param damaged whether this inspection has found damage in it
      * @param written the file's modification time: the last append, or the merge that created it
      * @param hint whether recovery would trust its hint; null for an active segment
      */

@@ -1,6 +1,7 @@
 package io.stave.cli.inspect;
 
 import io.stave.CorruptionException;
+import io.stave.MergePlan;
 import io.stave.Options;
 import io.stave.ReadOnlyStave;
 import io.stave.RecoveryReport;
@@ -17,7 +18,9 @@ import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.image.TableFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.KeyHash;
+import io.stave.engine.merge.ManualMergePicker;
 import io.stave.engine.segments.SegmentHint;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -104,7 +107,7 @@ public final class StoreInspector {
         EntryCollector entries = null;
         if (!quick) {
             progress.begin("reading every record");
-            entries = new EntryCollector(now, stats.space().diskBytes(), blobs);
+            entries = new EntryCollector(now, stats.space().diskBytes(), blobs, view.directory());
             opened.walk(entries);
         }
         List<StoreFindings.Segment> segments = new ArrayList<>();
@@ -130,9 +133,44 @@ public final class StoreInspector {
                 segments,
                 entries == null ? null : entries.found(),
                 entries == null ? blobs.files() : blobs.all(null),
-                opened.planMerge(),
+                withoutDamaged(opened.planMerge(), stats.segments()),
                 recovery,
                 List.copyOf(anomalies));
+    }
+
+    /**
+     * Plans the merge again if the walk has found damage, which the store's own plan does not know of. A skipped
+     * segment can also keep the tombstones of others from being dropped.
+     */
+    private MergePlan withoutDamaged(MergePlan plan, List<SegmentStats> all) {
+        if (all.stream().noneMatch(this::isDamaged)) {
+            return plan;
+        }
+        Map<Long, SegmentStats> segments = new TreeMap<>();
+        all.forEach(segment -> segments.put(segment.id(), segment));
+        plan.inputs().forEach(input -> segments.put(input.id(), input)); // these count expired records as garbage
+        return ManualMergePicker.plan(
+                segments.values().stream().map(this::markIfDamaged).toList());
+    }
+
+    private SegmentStats markIfDamaged(SegmentStats segment) {
+        return new SegmentStats(
+                segment.id(),
+                segment.fileName(),
+                segment.state(),
+                segment.length(),
+                segment.liveBytes(),
+                segment.deadBytes(),
+                segment.expiredBytes(),
+                segment.tombstoneBytes(),
+                isDamaged(segment),
+                segment.minVersion(),
+                segment.maxVersion());
+    }
+
+    private boolean isDamaged(SegmentStats segment) {
+        return segment.damaged()
+                || anomalies.stream().anyMatch(anomaly -> anomaly.file().equals(segment.fileName()));
     }
 
     /** Visits every record once and aggregates the live and expired entries. */
@@ -140,6 +178,7 @@ public final class StoreInspector {
         private final Instant now;
         private final long total;
         private final BlobsInspector blobs;
+        private final StoreDirectory directory;
         private final Map<Long, Instant> written = new HashMap<>();
         private final Map<Long, Long> expiredBytes = new HashMap<>();
         private final RecordHistogram keyLengths = RecordHistogram.ofLengths();
@@ -156,7 +195,8 @@ public final class StoreInspector {
         /** A candidate for the list of largest entries. */
         private record Candidate(long length, StoreFindings.LargeEntry entry) {}
 
-        EntryCollector(Instant now, long total, BlobsInspector blobs) {
+        EntryCollector(Instant now, long total, BlobsInspector blobs, StoreDirectory directory) {
+            this.directory = directory;
             this.now = now;
             this.total = total;
             this.blobs = blobs;
@@ -214,7 +254,7 @@ public final class StoreInspector {
 
         @Override
         public void damaged(CorruptionException damage, long bytesLeftOut) {
-            anomalies.add(Anomaly.of(damage, true));
+            anomalies.add(Anomaly.of(directory, damage, true));
         }
 
         StoreFindings.Entries found() {
@@ -257,7 +297,7 @@ public final class StoreInspector {
                 stats.deadBytes() + expired,
                 stats.expiredBytes() + expired,
                 stats.tombstoneBytes(),
-                stats.damaged(),
+                isDamaged(stats),
                 written(stats.id()),
                 hintTrusted(stats.id(), view));
     }

@@ -21,8 +21,7 @@ import picocli.CommandLine.Command;
             "",
             "Checks that no file is newer than the MANIFEST, and reads every record of every segment, every hint, the keydir image and every chunk of every large"
                     + " value. Then checks that the keydir (the in-memory index) that recovery would load agrees with"
-                    + " the records. Takes no lock: other processes may write and merge meanwhile. Exits with 3 if"
-                    + " anything is damaged.",
+                    + " the records. Takes no lock: other processes may write and merge meanwhile. Names the keys of damaged records, and exits with 3 if anything is damaged.",
             ""
         },
         footer = {"", "Examples:", "  stave verify my-store", "  stave verify --json my-store | jq .anomalies"})
@@ -41,7 +40,7 @@ public final class VerifyCommand extends ReportingCommand<VerifyResult> {
             try {
                 OrphanFiles.check(view.directory(), view.manifest());
             } catch (CorruptionException e) {
-                anomalies.add(0, Anomaly.unlisted(e));
+                anomalies.add(0, Anomaly.unlisted(view.directory(), e));
             }
             ImageFindings image = ImageFindings.find(view.directory(), anomalies);
             VerifyResult.KeydirResult keydir;
@@ -52,7 +51,7 @@ public final class VerifyCommand extends ReportingCommand<VerifyResult> {
                 blobs = look.verify(store, anomalies, progress);
             } catch (CorruptionException e) {
                 if (anomalies.stream().noneMatch(found -> found.file().equals(e.file()))) {
-                    anomalies.add(Anomaly.of(e, false));
+                    anomalies.add(Anomaly.of(view.directory(), e, false));
                 }
                 keydir = null;
                 blobs = look.files();

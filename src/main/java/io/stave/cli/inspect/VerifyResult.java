@@ -42,7 +42,7 @@ public record VerifyResult(
      * @param records the number of records, or of hint entries; null if they cannot all be read
      * @param verified whether all records are valid; null if not checked
      * @param hint the result for the hint; null if not checked
-     * @param affected the keys that damage affects; only from {@code hint verify}
+     * @param affected the keys that damage affects, if they are known
      */
     public record SegmentResult(
             long id,

@@ -29,6 +29,10 @@ final class HtmlReport {
     private static final int MAX_SEGMENTS = 300;
     private static final int MAX_NAME_WIDTH = 40;
 
+    private static final String SEGMENT_LEGEND = "<ul class=\"legend\"><li><i class=\"live\"></i>live</li>"
+            + "<li><i class=\"dead\"></i>garbage</li><li><i class=\"expired\"></i>expired</li>"
+            + "<li><i class=\"tombstone\"></i>tombstones</li></ul>";
+
     private final StoreFindings found;
     private final ByteEncoding form;
     private final Html page = new Html();
@@ -103,10 +107,16 @@ final class HtmlReport {
                         : Objects.requireNonNullElse(found.blobs().liveBytes(), 0L));
         tile(Units.bytes(disk), "on disk, all files");
         tile(Units.bytes(live), found.compression() == null ? "live" : "live, compressed");
-        tile(live == 0 ? "–" : String.format(Locale.ROOT, "%.2f×", (double) disk / live), "space amplification");
+        tile(amplification(), "space amplification");
         tile(Units.bytes(found.merge().reclaimableBytes()), "reclaimable by a merge");
         tile(Units.bytes(found.keydir().bytes()), "keydir memory");
         page.raw("</section>\n");
+    }
+
+    /** Segment bytes per live byte in them, like {@link io.stave.Stats.Space#amplification}. */
+    private String amplification() {
+        StoreFindings.Space space = found.space();
+        return space.live() == 0 ? "–" : String.format(Locale.ROOT, "%.2f×", space.amplification());
     }
 
     private void tile(String metric, String name) {
@@ -123,7 +133,7 @@ final class HtmlReport {
         page.raw("<section class=\"card\"><h2 class=\"bad\">Problems</h2>");
         for (Anomaly anomaly : found.anomalies()) {
             page.raw("<div class=\"anomaly" + (anomaly.isCorruption() ? "" : " harmless") + "\"><b>")
-                    .text(anomaly.file() + " at offset " + Units.count(anomaly.offset()))
+                    .text(anomaly.location())
                     .raw("</b><dl>");
             anomaly.details().forEach((name, what) -> page.element("dt", name).element("dd", what));
             page.raw("</dl></div>");
@@ -147,6 +157,12 @@ final class HtmlReport {
                 .element(
                         "p class=\"quiet\"",
                         "Files: " + files.describe() + ", other " + Units.bytes(files.others()) + ".");
+        if (space.live() > 0) {
+            page.element(
+                    "p class=\"quiet\"",
+                    "Space amplification counts only segments, like the metric of that name: "
+                            + Units.bytes(space.bytes()) + " for " + Units.bytes(space.live()) + " of live records.");
+        }
         StoreFindings.Compression compression = found.compression();
         if (compression != null) {
             page.element(
@@ -175,13 +191,22 @@ final class HtmlReport {
 
     private void merge() {
         MergePlan plan = found.merge();
-        long now = found.space().bytes();
-        long after = Math.max(0, now - plan.reclaimableBytes());
         page.raw("<section class=\"card\"><h2>What a merge would free</h2>");
         if (plan.isEmpty()) {
-            page.raw("<p>Nothing.</p></section>\n");
-            return;
+            page.raw("<p>Nothing.</p>");
+        } else {
+            mergeBars(plan);
         }
+        String skipped = found.skippedByMerge();
+        if (skipped != null) {
+            page.element("p class=\"bad\"", skipped);
+        }
+        page.raw("</section>\n");
+    }
+
+    private void mergeBars(MergePlan plan) {
+        long now = found.space().bytes();
+        long after = Math.max(0, now - plan.reclaimableBytes());
         String stays = Html.part("live", after, now, "kept");
         page.raw("<table><tbody>")
                 .row("now", stays + Html.part("dead", now - after, now, "freed"), Units.bytes(now))
@@ -192,8 +217,7 @@ final class HtmlReport {
                         "'stave merge' would read "
                                 + Units.counted(plan.inputs().size(), "segment") + " and copy "
                                 + Units.bytes(plan.liveBytes()) + " to free " + Units.bytes(plan.reclaimableBytes())
-                                + ".")
-                .raw("</section>\n");
+                                + ".");
     }
 
     private void segments(List<StoreFindings.Segment> segments) {
@@ -212,7 +236,9 @@ final class HtmlReport {
         }
         long scale =
                 segments.stream().mapToLong(StoreFindings.Segment::bytes).max().orElse(1);
-        page.raw("<table><thead><tr><th class=\"n\">segment</th><th>live, garbage, expired</th>")
+        page.raw("<table><thead><tr><th class=\"n\">segment</th><th>")
+                .raw(SEGMENT_LEGEND)
+                .raw("</th>")
                 .raw("<th class=\"n\">bytes</th><th class=\"n\">live</th><th class=\"wideonly\">state</th>")
                 .raw("<th class=\"wideonly\">hint file</th></tr></thead><tbody>");
         for (StoreFindings.Segment segment : rows) {
@@ -224,7 +250,7 @@ final class HtmlReport {
                     .cell("n", Units.bytes(segment.bytes()))
                     .cell("n", Units.percent(segment.live(), all))
                     .raw("<td class=\"wideonly\">")
-                    .raw(found.isDamaged(segment) ? "<span class=\"bad\">damaged</span>" : Html.escape(segment.state()))
+                    .raw(segment.damaged() ? "<span class=\"bad\">damaged</span>" : Html.escape(segment.state()))
                     .raw("</td><td class=\"wideonly\">")
                     .raw(hint(found.isHintValid(segment)))
                     .raw("</td></tr>");

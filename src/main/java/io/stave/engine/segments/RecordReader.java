@@ -363,7 +363,7 @@ public final class RecordReader {
                 offset,
                 expected,
                 actual,
-                "Only this key is affected. Restore the value from elsewhere and put it again.");
+                "Only this record's key is affected, and 'stave verify' names it. Restore the value from elsewhere and put it again.");
     }
 
     private static StoreIOException unreadable(Segment segment, long offset, int length, InternalError e) {

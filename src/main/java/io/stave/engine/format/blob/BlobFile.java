@@ -115,7 +115,7 @@ public final class BlobFile implements Closeable {
                 offset,
                 expected,
                 actual,
-                "Only this key is affected. Restore the value from elsewhere and put it again.");
+                "Only the key of this value is affected, and 'stave verify' names it. Restore the value from elsewhere and put it again.");
     }
 
     @Override
