@@ -14,20 +14,20 @@ import org.jspecify.annotations.Nullable;
  *         .bytesPerSecond(50 << 20);
  * }</pre>
  *
- * <p><b>Selection.</b> The automatic policy is evaluated whenever a segment is sealed and after many overwrites,
- * deletes or expirations. It merges the segments with the highest ratio of dead bytes, in small rounds: each round
- * copies at most about one segment and frees its inputs before the next starts. Dead bytes are overwritten, deleted or
- * expired records, and the 20-byte sync markers. Tombstones count if a merge might be able to drop them. A round is
- * skipped if it would reclaim nothing or, unless the disk is nearly full, less than 1/16 of a new segment.
+ * <p><b>Selection.</b> Merging starts when dead bytes reach {@link #deadRatio()} or {@link #deadBytes()}. Dead bytes
+ * are overwritten, deleted or expired records, and the 20-byte sync markers. Tombstones count if a merge might be able
+ * to drop them. Segments with many dead bytes, and old ones, go first. Each round copies at most about one segment and
+ * frees its inputs before the next starts.
  *
- * <p><b>Throttling.</b> If writers create dead bytes faster than merges reclaim them, they are throttled once
- * {@link #deadRatio()} or {@link #deadBytes()} is exceeded. The delay grows with the backlog until writers match the
- * merge rate. A group of writes is delayed by at most half a second, and at most 16 times as long as merges recently
- * took for the same number of bytes. A group of only deletes is never delayed. There is no throttling below 4 MiB of
- * dead bytes (or {@link #deadBytes()}, if lower), or when a merge could not help: outside the {@linkplain #within merge
- * window}, under the manual policy, or with nothing to reclaim. A nearly full disk also throttles writers. After
- * writers were throttled, the next round starts 1/12 below the threshold. {@link Stats#backPressure()} reports the
- * delays.
+ * <p><b>Pace.</b> While the store is in use, merges start slowly and speed up as dead bytes approach
+ * {@link #maxDeadRatio()}. A busy store therefore holds more garbage, which makes merging it cheaper, and shrinks again
+ * when the load falls.
+ *
+ * <p><b>Throttling.</b> Only beyond that ratio or {@link #deadBytes()}, or on a nearly full disk, do writers wait for
+ * the merge's progress. A group of writes is delayed by at most half a second, and a group of only deletes not at all.
+ * There is no throttling below 4 MiB of dead bytes (or {@link #deadBytes()}, if lower), or when a merge could not help:
+ * outside the {@linkplain #within merge window}, under the manual policy, or with nothing to reclaim.
+ * {@link Stats#backPressure()} reports the delays.
  *
  * @see Options#mergePolicy(MergePolicy)
  * @since 0.1
@@ -44,6 +44,7 @@ public final class MergePolicy {
 
     private final boolean automatic;
     private final double deadRatio;
+    private final double maxDeadRatio;
     private final long deadBytes;
     private final double segmentDeadRatio;
     private final long segmentDeadBytes;
@@ -57,6 +58,7 @@ public final class MergePolicy {
     private static final class Builder {
         boolean automatic = true;
         double deadRatio = 0.23;
+        double maxDeadRatio = 0.4;
         long deadBytes = NO_LIMIT;
         double segmentDeadRatio = 0.5;
         long segmentDeadBytes = NO_LIMIT;
@@ -78,6 +80,7 @@ public final class MergePolicy {
     private MergePolicy(Builder builder) {
         automatic = builder.automatic;
         deadRatio = builder.deadRatio;
+        maxDeadRatio = builder.maxDeadRatio;
         deadBytes = builder.deadBytes;
         segmentDeadRatio = builder.segmentDeadRatio;
         segmentDeadBytes = builder.segmentDeadBytes;
@@ -92,6 +95,7 @@ public final class MergePolicy {
         Builder builder = new Builder();
         builder.automatic = automatic;
         builder.deadRatio = deadRatio;
+        builder.maxDeadRatio = maxDeadRatio;
         builder.deadBytes = deadBytes;
         builder.segmentDeadRatio = segmentDeadRatio;
         builder.segmentDeadBytes = segmentDeadBytes;
@@ -128,12 +132,13 @@ public final class MergePolicy {
     }
 
     /**
-     * Sets the ratio of dead bytes across all sealed segments at which those with the most garbage are merged.
+     * Sets the ratio of dead bytes across all sealed segments at which merging starts, and keeps the store close to it:
+     * this also sets {@link #maxDeadRatio()}.
      *
      * <p>A lower ratio trades write amplification for less space amplification. With uniformly random overwrites,
-     * merges copy 2.0 bytes per byte written at 0.17, 1.4 at 0.23 and 0.7 at 0.35; skewed workloads copy less. At 0.23,
-     * space amplification is about 1.4 with writers running as fast as merges allow, and 1.6 at worst. Both numbers
-     * apply from about 70 MiB of live data, with 1 KiB values, and include hints.
+     * merges copy 2.0 bytes per byte written at 0.17, 1.4 at 0.23 and 0.55 at 0.4; skewed workloads copy less. At 0.23,
+     * space amplification is about 1.45, and 1.6 at worst. Both numbers apply from about 70 MiB of live data, with 1
+     * KiB values, and include hints.
      *
      * <p>Merging a small store does not pay off, so this threshold takes effect only once 16 MiB are dead, or 1/16 of
      * {@link Options#segmentLength()} if that is less.
@@ -144,7 +149,21 @@ public final class MergePolicy {
      */
     public MergePolicy deadRatio(double share) {
         checkShare("deadRatio", share);
-        return with(builder -> builder.deadRatio = share);
+        return with(builder -> {
+            builder.deadRatio = share;
+            builder.maxDeadRatio = share;
+        });
+    }
+
+    /**
+     * {@return the ratio of dead bytes that a busy store may reach before writers are throttled} It is 0.4, or the
+     * value given to {@link #deadRatio(double)}. The limit in effect falls towards {@link #deadRatio()} as the disk
+     * fills.
+     *
+     * @since 0.6
+     */
+    public double maxDeadRatio() {
+        return maxDeadRatio;
     }
 
     /** {@return the dead bytes across all sealed segments that trigger merging; default {@link #NO_LIMIT}} */
@@ -153,9 +172,10 @@ public final class MergePolicy {
     }
 
     /**
-     * Sets the number of dead bytes across all sealed segments at which those with the most garbage are merged, even
-     * below {@link #deadRatio()}. Useful for a large store, where a ratio would allow too much waste. A limit far below
-     * the size of a segment makes merges copy many bytes for each one that they reclaim, and throttles writers.
+     * Sets the number of dead bytes across all sealed segments at which merging starts, even below
+     * {@link #deadRatio()}, and keeps the store close to it. Useful for a large store, where a ratio would allow too
+     * much waste. A limit far below the size of a segment makes merges copy many bytes for each one that they reclaim,
+     * and throttles writers.
      *
      * @param bytes at least 1; default {@link #NO_LIMIT}
      * @return a copy with this setting
@@ -242,20 +262,26 @@ public final class MergePolicy {
         return with(builder -> builder.bytesPerSecond = bytes);
     }
 
-    /** {@return the factor by which a merge may increase read latency before it backs off; default 2} */
+    /**
+     * {@return the factor given to {@link #slowdown(double)}; default 2}
+     *
+     * @deprecated The setting has no effect.
+     */
+    @Deprecated(since = "0.6")
     public double slowdown() {
         return slowdown;
     }
 
     /**
-     * Sets the factor by which a merge may increase mean read latency before it starts pausing. Latency is sampled on
-     * one in 1,024 reads per thread. A merge pauses for at most 7/8 of the time, and not at all while writers are
-     * throttled or the disk is nearly full.
+     * Has no effect on merges.
      *
-     * @param factor at least 1, or {@link Double#POSITIVE_INFINITY} to never back off; default 2
+     * @param factor at least 1
      * @return a copy with this setting
      * @throws IllegalArgumentException if out of range
+     * @deprecated Merges pause for 7/8 of the time unless garbage is building up. {@link #bytesPerSecond(long)} limits
+     *     them further.
      */
+    @Deprecated(since = "0.6")
     public MergePolicy slowdown(double factor) {
         if (!(factor >= 1)) {
             throw new IllegalArgumentException("slowdown must be at least 1: " + factor);
@@ -309,6 +335,7 @@ public final class MergePolicy {
         return other instanceof MergePolicy that
                 && automatic == that.automatic
                 && Double.compare(deadRatio, that.deadRatio) == 0
+                && Double.compare(maxDeadRatio, that.maxDeadRatio) == 0
                 && deadBytes == that.deadBytes
                 && Double.compare(segmentDeadRatio, that.segmentDeadRatio) == 0
                 && segmentDeadBytes == that.segmentDeadBytes
@@ -324,6 +351,7 @@ public final class MergePolicy {
         return Objects.hash(
                 automatic,
                 deadRatio,
+                maxDeadRatio,
                 deadBytes,
                 segmentDeadRatio,
                 segmentDeadBytes,
@@ -339,7 +367,8 @@ public final class MergePolicy {
         if (!automatic) {
             return "MergePolicy[manual]";
         }
-        return "MergePolicy[deadRatio=" + deadRatio + ", deadBytes=" + limit(deadBytes) + ", segmentDeadRatio="
+        return "MergePolicy[deadRatio=" + deadRatio + ", maxDeadRatio=" + maxDeadRatio + ", deadBytes="
+                + limit(deadBytes) + ", segmentDeadRatio="
                 + segmentDeadRatio + ", segmentDeadBytes=" + limit(segmentDeadBytes) + ", smallSegments="
                 + smallSegments + ", bytesPerSecond=" + limit(bytesPerSecond) + ", slowdown=" + slowdown
                 + (from == null ? "" : ", within " + from + " to " + until) + "]";

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
+@SuppressWarnings("deprecation") // programs may still call slowdown
 class MergePolicyTest {
 
     private static final LocalTime ONE = LocalTime.of(1, 0);
@@ -35,6 +36,8 @@ class MergePolicyTest {
         MergePolicy policy = MergePolicy.automatic();
         assertTrue(policy.isAutomatic());
         assertEquals(0.23, policy.deadRatio());
+        assertEquals(0.4, policy.maxDeadRatio());
+        assertEquals(0.23, policy.deadRatio(0.23).smallSegments(3).maxDeadRatio());
         assertEquals(MergePolicy.NO_LIMIT, policy.deadBytes());
         assertEquals(0.5, policy.segmentDeadRatio());
         assertEquals(MergePolicy.NO_LIMIT, policy.segmentDeadBytes());

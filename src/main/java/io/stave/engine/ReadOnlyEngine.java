@@ -14,7 +14,7 @@ import io.stave.engine.common.EngineSettings;
 import io.stave.engine.io.FileErrors;
 import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.merge.ManualMergePicker;
+import io.stave.engine.merge.MergePicker;
 import io.stave.engine.range.SortedViews;
 import io.stave.engine.range.Timeline;
 import io.stave.engine.readonly.SecondaryStore;
@@ -101,7 +101,7 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
     @Override
     public MergePlan planMerge() {
         try {
-            return ManualMergePicker.plan(store.segmentsWithExpired());
+            return MergePicker.manual(store.segmentsWithExpired());
         } catch (IOException e) {
             throw failed("planning a merge of", path, e);
         }

@@ -14,14 +14,12 @@ import io.stave.engine.common.Counters;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
-import io.stave.engine.common.NanoClock;
-import io.stave.engine.common.ReadLatency;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
 import io.stave.engine.disk.DiskSpace;
+import io.stave.engine.disk.MergeController;
 import io.stave.engine.disk.Reserve;
 import io.stave.engine.disk.SegmentSizing;
-import io.stave.engine.disk.WriteController;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.image.ImageSaver;
 import io.stave.engine.image.TableWriter;
@@ -36,7 +34,6 @@ import io.stave.engine.merge.BackgroundMerge;
 import io.stave.engine.merge.CatchUp;
 import io.stave.engine.merge.CompressionPolicy;
 import io.stave.engine.merge.MergeInputs;
-import io.stave.engine.merge.MergeRateLimiter;
 import io.stave.engine.merge.Merger;
 import io.stave.engine.merge.Sweeper;
 import io.stave.engine.read.BlobFiles;
@@ -111,7 +108,7 @@ public final class StoreComponents {
     final DiskSpace space;
     final ActiveLog log;
     final Sealer sealer;
-    private final WriteController controller;
+    private final MergeController controller;
     final BackgroundMerge backgroundMerge;
     final CatchUp catchUp;
     final PeriodicSync periodicSync;
@@ -157,7 +154,6 @@ public final class StoreComponents {
                 new ChangeRetention(
                         options.keepChanges(), clock, recovered.manifest().retention(), recovered.nextSequence() - 1));
         manifestEditor.beginEpoch(epochId(recovered.manifest().generation()), recovered.nextSequence() - 1);
-        ReadLatency latency = new ReadLatency();
         ReadContext reading = new ReadContext(
                 directory,
                 recovered.hash(),
@@ -167,7 +163,7 @@ public final class StoreComponents {
                 clock,
                 events,
                 new BlobFiles(directory, events, false));
-        this.reads = new ReadPath(reading, counters, latency);
+        this.reads = new ReadPath(reading, counters);
         HintBuilder hints = new HintBuilder(directory, recovered.hash(), keydirHandle.factory());
         WriteContext writing = new WriteContext(
                 directory,
@@ -191,7 +187,7 @@ public final class StoreComponents {
         this.snapshots =
                 new Snapshots(reading, reads, reclaimer, options.snapshotBytes(), recovered.nextSequence() - 1);
         this.keydirUpdater = new KeydirUpdater(keydir, segments, liveBlobs, snapshots, hintProducer::supersede);
-        this.controller = new WriteController(segments, sizing, options.mergePolicy(), NanoClock.SYSTEM);
+        this.controller = new MergeController(segments, sizing, options.mergePolicy(), settings.clock(), this::calls);
         GroupCommit groupCommit = new GroupCommit(
                 writing,
                 log,
@@ -242,23 +238,8 @@ public final class StoreComponents {
                 snapshots,
                 sweeper,
                 controller);
-        MergeRateLimiter limiter = new MergeRateLimiter(
-                options.mergePolicy(),
-                latency,
-                NanoClock.SYSTEM,
-                controller::mergeDutyCycle,
-                controller::engaged,
-                merger::awaited,
-                Thread::yield);
         this.backgroundMerge = new BackgroundMerge(
-                writing,
-                options,
-                merger,
-                inputs,
-                controller,
-                limiter,
-                NanoClock.SYSTEM,
-                () -> Math.min(sweep(), compression.recheckNanos()));
+                writing, options, merger, inputs, controller, () -> Math.min(sweep(), compression.recheckNanos()));
         this.catchUp = new CatchUp(writing, load::await, backgroundMerge, sealer, imageSaver);
         this.changes = new StoreChanges.Store(
                 manifestEditor.storeId(),
@@ -349,13 +330,14 @@ public final class StoreComponents {
         }
     }
 
+    /** Changes with every get and write. */
+    private long calls() {
+        return counters.hits.sum() + counters.misses.sum() + counters.bytesWritten.get();
+    }
+
     /** Changes with every read, write, seal and sweep, and continuously during a merge or snapshot. */
     private long activity() {
-        long events = counters.hits.sum()
-                + counters.misses.sum()
-                + counters.bytesWritten.get()
-                + counters.merges.get()
-                + sealsAndSweeps.get();
+        long events = calls() + counters.merges.get() + sealsAndSweeps.get();
         return merger.running() || snapshots.anyOpen() ? System.nanoTime() : events;
     }
 

@@ -285,7 +285,7 @@ class PagesTest {
                 "`MergePolicy.deadRatio` | " + merges.deadRatio(),
                 "`MergePolicy.segmentDeadRatio` | " + merges.segmentDeadRatio(),
                 "`MergePolicy.smallSegments` | " + merges.smallSegments(),
-                "`MergePolicy.slowdown` | " + (int) merges.slowdown(),
+                "`MergePolicy.maxDeadRatio` | " + merges.maxDeadRatio(),
                 "`WriteOptions.overflow` | `" + WriteOptions.defaults().overflow() + "`")) {
             assertTrue(guide.contains(fact), "the guide does not say: " + fact);
         }

@@ -8,18 +8,19 @@ import org.jspecify.annotations.Nullable;
  *
  * @param scheduler null to run background work on the calling threads, which makes simulations deterministic
  * @param imageKeys the number of keys from which a store saves a keydir image
+ * @param clock paces merges and writers
  */
-public record EngineSettings(@Nullable Scheduler scheduler, long imageKeys) {
+public record EngineSettings(@Nullable Scheduler scheduler, long imageKeys, NanoClock clock) {
 
-    public static final EngineSettings DEFAULT = new EngineSettings(Scheduler.SHARED, 250_000);
-    public static final EngineSettings INLINE = new EngineSettings(null, DEFAULT.imageKeys);
+    public static final EngineSettings DEFAULT = new EngineSettings(Scheduler.SHARED, 250_000, NanoClock.SYSTEM);
+    public static final EngineSettings INLINE = new EngineSettings(null, DEFAULT.imageKeys, NanoClock.SYSTEM);
 
     public static EngineSettings of(boolean inline) {
         return inline ? INLINE : DEFAULT;
     }
 
     public EngineSettings withImageKeys(long keys) {
-        return new EngineSettings(scheduler, keys);
+        return new EngineSettings(scheduler, keys, clock);
     }
 
     public boolean inline() {

@@ -114,6 +114,11 @@ public final class DiskSpace {
         return DiskShares.of(segments, sizing, file.volumeBytes(), round, hintInFlight);
     }
 
+    /** The size of the volume. Thread-safe. */
+    public long volumeBytes() {
+        return file.volumeBytes();
+    }
+
     /** The space accounting of the running merge round. */
     public MergeSpace round() {
         return round;
@@ -190,9 +195,9 @@ public final class DiskSpace {
         refusal.run();
     }
 
-    /** How close puts are to being rejected: from 0 with room for two segments, to 1 with no room. */
-    public double fullness() {
-        return left >= near ? 0 : 1 - (double) left / near;
+    /** Whether there is room for fewer than two more segments. */
+    public boolean isLow() {
+        return left < near;
     }
 
     /** Throws if an append was recently rejected and a put of {@code bytes} would be too. Thread-safe. */

@@ -75,7 +75,7 @@ public final class SegmentSizing {
     public long ofLog() {
         long stored = stored();
         long dead = segments.list().stream().mapToLong(Segment::deadBytes).sum();
-        boolean growing = dead < GarbageThreshold.forMerging(policy, stored, minGarbage()) / 4;
+        boolean growing = dead < GarbageMarks.low(policy, stored - dead, minGarbage()) / 4;
         return of(stored, growing ? GROWING_SHARES : SHARES);
     }
 

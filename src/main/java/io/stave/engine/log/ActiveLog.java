@@ -93,9 +93,9 @@ public final class ActiveLog implements AutoCloseable {
         }
     }
 
-    /** See {@link DiskSpace#fullness}. Leader only. */
-    public double fullness() {
-        return space.fullness();
+    /** See {@link DiskSpace#isLow}. Leader only. */
+    public boolean diskIsLow() {
+        return space.isLow();
     }
 
     /**
@@ -111,7 +111,7 @@ public final class ActiveLog implements AutoCloseable {
             space.admit(bytes, group.hintBytes(), group.puts() == 0);
             appender = appenderFor(group, bytes);
             appender.reserve(bytes);
-            if (space.fullness() == 0) {
+            if (!space.isLow()) {
                 appender.zeroAhead(bytes); // a nearly full disk needs the space for records
             }
         } catch (IOException e) {

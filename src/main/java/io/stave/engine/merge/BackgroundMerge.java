@@ -11,8 +11,10 @@ import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
 import io.stave.engine.disk.DiskPressure;
+import io.stave.engine.disk.DiskSpace;
+import io.stave.engine.disk.MergeController;
+import io.stave.engine.disk.MergeController.Priority;
 import io.stave.engine.disk.SegmentSizing;
-import io.stave.engine.disk.WriteController;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.WriteContext;
 import java.io.IOException;
@@ -28,7 +30,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -46,13 +47,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BackgroundMerge {
 
-    /** Each thread has buffers of a few MiB, so a smaller heap per thread would leave too little for the writers. */
-    private static final long HEAP_PER_THREAD = 16 << 20;
-
-    /** The maximum number of threads per round. More than four do not increase disk throughput. */
-    private static final int MAX_THREADS =
-            (int) Math.max(1, Math.min(4, Runtime.getRuntime().maxMemory() / HEAP_PER_THREAD));
-
     private static final long MIN_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long MAX_BACKOFF_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final long MIN_EXCLUSION_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -65,11 +59,10 @@ public final class BackgroundMerge {
 
     private final Merger merger;
     private final MergeInputs inputs;
-    private final WriteController controller;
-    private final AtomicBoolean hasPlanned = new AtomicBoolean();
+    private final MergeController controller;
+    private final DiskSpace space;
     private final SegmentSizing sizing;
     private final MergePolicy policy;
-    private final MergeRateLimiter limiter;
     private final NanoClock clock;
     private final InstantSource wallClock;
     private final LongSupplier sweeper;
@@ -86,9 +79,6 @@ public final class BackgroundMerge {
     /** The files that the last plan excluded as unreadable. */
     private List<String> unreadable = List.of();
 
-    private int maxThreads = Math.min(MAX_THREADS, Runtime.getRuntime().availableProcessors());
-    private int lastThreads = 1;
-    private long stalledAtLastRound;
     private long wait;
     private long waitUntil;
 
@@ -105,6 +95,12 @@ public final class BackgroundMerge {
 
     /** Whether the last pass found nothing to merge. */
     private boolean idle;
+
+    /** Whether the last plan only changes the encoding. */
+    private boolean converting;
+
+    /** Whether the last pass was able to merge, had there been a need. Writers wait only if so. */
+    private volatile boolean merging;
 
     /** Whether an open is waiting for the merges. */
     private boolean catchingUp;
@@ -184,17 +180,15 @@ public final class BackgroundMerge {
             Options options,
             Merger merger,
             MergeInputs inputs,
-            WriteController controller,
-            MergeRateLimiter limiter,
-            NanoClock clock,
+            MergeController controller,
             LongSupplier sweeper) {
         this.merger = merger;
         this.inputs = inputs;
         this.controller = controller;
         this.sizing = store.sizing();
         this.policy = options.mergePolicy();
-        this.limiter = limiter;
-        this.clock = clock;
+        this.space = store.space();
+        this.clock = store.settings().clock();
         this.wallClock = options.clock();
         this.sweeper = sweeper;
         this.errorHandler = store.errorHandler();
@@ -207,12 +201,10 @@ public final class BackgroundMerge {
     /** Wakes the worker if there is already something to merge. */
     public void start() {
         try {
-            if (policy.isAutomatic()) {
-                boolean something = !inputs.forBackground(policy, 1, id -> null).isEmpty();
-                planned(something);
-                if (something) {
-                    wake();
-                }
+            if (isDue()
+                    || (policy.isAutomatic()
+                            && !inputs.forConversion(id -> null).isEmpty())) {
+                wake();
             }
         } catch (IOException e) {
             // The free space is unknown. It is queried again when there is something to merge.
@@ -220,16 +212,9 @@ public final class BackgroundMerge {
         }
     }
 
-    private void planned(boolean something) {
-        if (!hasPlanned.getAndSet(true)) {
-            controller.acceptBacklog();
-        }
-        controller.planned(something);
-    }
-
     /** Whether there is garbage to reclaim. The keydir must be loaded. Thread-safe. */
     boolean isDue() throws IOException {
-        return policy.isAutomatic() && !inputs.forGarbage(policy, 1, id -> null).isEmpty();
+        return policy.isAutomatic() && !inputs.forGarbage(policy, id -> null).isEmpty();
     }
 
     /** Sets the observer and schedules a pass. */
@@ -268,7 +253,12 @@ public final class BackgroundMerge {
         if (inline) {
             return false;
         }
+        // On a busy machine, writers can get far ahead before the worker runs.
+        controller.expectProgress(merging);
         boolean running = worker.wake();
+        if (!running) {
+            controller.expectProgress(false);
+        }
         if (!running && !merger.closed()) {
             errorHandler.recoverable().failed(Work.MERGES, new OutOfMemoryError("unable to create a thread"));
         }
@@ -308,24 +298,27 @@ public final class BackgroundMerge {
 
     /** Stops the worker. Close the merger first, to cancel a running round. */
     public void close() {
-        controller.suspend();
         worker.close();
+        controller.expectProgress(false);
         passes.close();
     }
 
     /** Sweeps and runs at most one round. Returns the delay in nanoseconds until the next call. */
     long work() {
         passes.begin();
+        long delay = Worker.UNTIL_WOKEN;
         try {
-            return sweepAndMerge();
+            delay = sweepAndMerge();
+            return delay;
         } finally {
+            controller.expectProgress(merging && delay == 0 && !inline);
             passes.end();
         }
     }
 
     private long sweepAndMerge() {
         if (merger.closed() || errorHandler.failed()) {
-            controller.suspend();
+            merging = false;
             return Worker.UNTIL_WOKEN;
         }
         long left = waitUntil - clock.nanos();
@@ -346,14 +339,7 @@ public final class BackgroundMerge {
         } catch (StoreClosedException e) {
             return Worker.UNTIL_WOKEN;
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
-            if (e instanceof OutOfMemoryError && lastThreads > 1) {
-                // Each thread needs a multiple of the longest value in memory. Use a single thread from now on.
-                maxThreads = 1;
-                lastThreads = 1;
-                logger.debug("not enough memory to merge on several threads", e);
-                return 0;
-            }
-            controller.suspend();
+            merging = false;
             return failed(e);
         }
     }
@@ -384,17 +370,18 @@ public final class BackgroundMerge {
         wakeAfter = sizing.now() / WAKES_PER_SEGMENT;
         long closedFor = untilAllowed();
         if (closedFor > 0) {
-            controller.suspend();
+            merging = false;
             return closedFor;
         }
-        int threads = threads();
-        MergePlan plan = choose(threads);
+        merging = true;
+        controller.freeSpace(space.room().spareBytes(), space.volumeBytes());
+        controller.expectProgress(true);
+        MergePlan plan = choose();
         if (!plan.isEmpty() && withoutGain.containsAll(plan.segmentIds())) {
             // An earlier round was expected to reclaim space but did not, so exclude these segments for a while.
             plan.segmentIds().forEach(id -> exclude(id, "a recent merge of it gained nothing"));
-            plan = choose(threads);
+            plan = choose();
         }
-        planned(!plan.isEmpty());
         unreadable = plan.excluded().stream()
                 .filter(exclusion -> exclusion.reason().equals(UNREADABLE))
                 .map(MergePlan.Exclusion::fileName)
@@ -404,9 +391,7 @@ public final class BackgroundMerge {
             withoutGain.clear();
             return catchingUp ? Worker.UNTIL_WOKEN : Math.min(untilNextExclusionEnds(), reportConversion());
         }
-        lastThreads = threads;
-        stalledAtLastRound = controller.totalNanos();
-        MergeCounters unused = round(plan, threads);
+        round(plan);
         return 0;
     }
 
@@ -421,19 +406,8 @@ public final class BackgroundMerge {
         return MAX_BACKOFF_NANOS;
     }
 
-    /**
-     * Uses several threads for a catch-up, or if writers are throttled or have been since the last round began, unless
-     * disk space is too low for more than one. Each round ends the throttling for a moment, so the present state alone
-     * would mislead.
-     */
-    private int threads() throws IOException {
-        boolean throttled = catchingUp || controller.engaged() || controller.totalNanos() != stalledAtLastRound;
-        return !inline && throttled && inputs.pressure() == DiskPressure.NONE ? maxThreads : 1;
-    }
-
-    /** Executes a plan. Visible for testing. */
-    MergeCounters round(MergePlan plan, int threads) {
-        MergeCounters counters = merger.round(plan, catchingUp ? limiter.unlimited() : limiter);
+    private void round(MergePlan plan) throws IOException {
+        MergeCounters counters = merger.round(plan, priority());
         if (!counters.inputs.isEmpty()) {
             withoutGain.clear();
         }
@@ -442,21 +416,30 @@ public final class BackgroundMerge {
         if (counters.bytesReclaimed() > 0) {
             passes.madeRoom();
         }
-        controller.reclaimed(counters.bytesReclaimed(), counters.nanos());
-        return counters;
     }
 
-    /** Plans a round for {@code threads} threads. */
-    MergePlan choose(int threads) throws IOException {
+    private Priority priority() throws IOException {
+        if (catchingUp) {
+            return Priority.FOREGROUND;
+        }
+        if (inputs.pressure() != DiskPressure.NONE) {
+            return Priority.URGENT;
+        }
+        return converting ? Priority.CONVERSION : Priority.BACKGROUND;
+    }
+
+    /** Plans a round. Reclaiming garbage takes precedence over compressing or decompressing. */
+    MergePlan choose() throws IOException {
         long now = clock.nanos();
         LongFunction<@Nullable String> refused = id -> {
             TemporaryExclusion refusal = exclusions.get(id);
             return refusal == null || refusal.until - now <= 0 ? null : refusal.reason;
         };
+        MergePlan plan = inputs.forGarbage(policy, refused);
         // No open should wait for a whole store to be compressed or decompressed.
-        return catchingUp
-                ? inputs.forGarbage(policy, threads, refused)
-                : inputs.forBackground(policy, threads, refused);
+        MergePlan conversion = plan.isEmpty() && !catchingUp ? inputs.forConversion(refused) : plan;
+        converting = plan.isEmpty() && !conversion.isEmpty();
+        return converting ? conversion : plan;
     }
 
     private void exclude(long id, String reason) {

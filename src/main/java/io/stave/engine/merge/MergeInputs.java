@@ -9,6 +9,8 @@ import io.stave.engine.disk.SegmentSizing;
 import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.log.WriteContext;
+import io.stave.engine.merge.MergePicker.Candidate;
+import io.stave.engine.merge.MergePicker.Tombstones;
 import io.stave.engine.segments.ChangeRetention;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Reclaimer;
@@ -27,10 +29,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Feeds the current segment statistics to {@link MergePicker} and {@link ManualMergePicker}, and splits their plans
- * into rounds.
- */
+/** Feeds the current segment statistics to {@link MergePicker}, and splits manual merges into rounds. */
 public final class MergeInputs {
 
     private final LiveSegments segments;
@@ -58,9 +57,9 @@ public final class MergeInputs {
     /** Plans a manual merge of the chosen segments, or of all if {@code chosen} is null. */
     MergePlan planManual(@Nullable Collection<Long> chosen) {
         boolean compress = compression.compresses();
-        List<ManualMergePicker.Candidate> candidates = candidates(id -> null);
-        List<Segment> withGain = of(ManualMergePicker.plan(candidates, chosen));
-        MergePlan plan = ManualMergePicker.plan(candidates, chosen, compression.toRewrite(withGain));
+        List<Candidate> candidates = candidates(id -> null);
+        List<Segment> withGain = of(MergePicker.manual(candidates, chosen, Set.of()));
+        MergePlan plan = MergePicker.manual(candidates, chosen, compression.toRewrite(withGain));
         long growth = compress
                 ? 0
                 : of(plan).stream()
@@ -70,31 +69,25 @@ public final class MergeInputs {
     }
 
     /**
-     * Plans a background round. Reclaiming garbage takes precedence over compressing or decompressing.
+     * Plans a background round that reclaims garbage or combines small segments.
      *
-     * @param threads the number of threads that may work on it
      * @param refused returns why a segment is currently excluded, or null
      */
-    MergePlan forBackground(MergePolicy policy, int threads, LongFunction<@Nullable String> refused)
-            throws IOException {
-        MergePlan plan = forGarbage(policy, threads, refused);
-        List<Segment> toConvert = plan.isEmpty() ? nextToConvert(refused) : List.of();
-        if (toConvert.isEmpty()) {
-            return plan;
-        }
-        return new MergePlan(
-                toConvert.stream().map(Segment::stats).toList(),
-                toConvert.stream().mapToLong(MergeSpace::maxBytesToCopy).sum(),
-                toConvert.stream().mapToLong(Segment::deadBytes).sum(),
-                List.of());
-    }
-
-    /** Like {@link #forBackground}, but never just to change the encoding. */
-    MergePlan forGarbage(MergePolicy policy, int threads, LongFunction<@Nullable String> refused) throws IOException {
-        return MergePicker.next(
+    MergePlan forGarbage(MergePolicy policy, LongFunction<@Nullable String> refused) throws IOException {
+        return MergePicker.background(
                 candidates(refused),
                 new MergePicker.Parameters(
-                        policy, sizing.minGarbage(), sizing.now(), threads, space.roomForCopies(), pressure()));
+                        policy, sizing.minGarbage(), sizing.now(), space.roomForCopies(), pressure()));
+    }
+
+    /** Plans a background round that compresses or decompresses. */
+    MergePlan forConversion(LongFunction<@Nullable String> refused) throws IOException {
+        List<Segment> round = nextToConvert(refused);
+        return new MergePlan(
+                round.stream().map(Segment::stats).toList(),
+                round.stream().mapToLong(MergeSpace::maxBytesToCopy).sum(),
+                round.stream().mapToLong(Segment::deadBytes).sum(),
+                List.of());
     }
 
     /** Returns about one segment's worth of segments in the wrong encoding, as far as half of the free space allows. */
@@ -200,21 +193,26 @@ public final class MergeInputs {
         return segments.all().size() == segments.list().size() ? space.pressure() : DiskPressure.NONE;
     }
 
-    private List<ManualMergePicker.Candidate> candidates(LongFunction<@Nullable String> refused) {
+    private List<Candidate> candidates(LongFunction<@Nullable String> refused) {
         long retainAfter = retainAfter();
-        List<ManualMergePicker.Candidate> candidates = new ArrayList<>();
-        for (Segment segment : segments.list()) {
-            // Some tombstones may be older, but they are kept until the segment's newest record is old enough too.
-            boolean retained = segment.maxSequence() > retainAfter;
-            candidates.add(new ManualMergePicker.Candidate(
-                    segment.stats(),
-                    segment.tombstonesEvaluated(),
-                    segment.tombstonesDue() && !retained,
-                    retained,
-                    compression.isStandalone(segment),
-                    refused.apply(segment.id())));
+        return segments.list().stream()
+                .map(segment -> new Candidate(
+                        segment.stats(),
+                        tombstones(segment, retainAfter),
+                        compression.isStandalone(segment),
+                        refused.apply(segment.id())))
+                .toList();
+    }
+
+    private static Tombstones tombstones(Segment segment, long retainAfter) {
+        if (segment.maxSequence() > retainAfter) {
+            // Some may be older, but they are kept until the segment's newest record is old enough too.
+            return Tombstones.RETAINED;
         }
-        return candidates;
+        if (segment.tombstonesEvaluated()) {
+            return Tombstones.NEEDED;
+        }
+        return segment.tombstonesDue() ? Tombstones.DUE : Tombstones.UNCERTAIN;
     }
 
     /**

@@ -5,35 +5,30 @@ import io.stave.MergePlan.Exclusion;
 import io.stave.MergePolicy;
 import io.stave.SegmentStats;
 import io.stave.engine.disk.DiskPressure;
-import io.stave.engine.disk.GarbageThreshold;
+import io.stave.engine.disk.GarbageMarks;
 import io.stave.engine.format.segment.SegmentHeader;
-import io.stave.engine.merge.ManualMergePicker.Candidate;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the inputs of the next background merge round, based only on the policy and the segment statistics.
+ * Selects the inputs of merges from the segment statistics. A segment's <i>gain</i> is the space that merging it would
+ * reclaim: its garbage, and its tombstones if they can probably be dropped. The merge decides on each tombstone (I6).
  *
- * <p>A segment's <i>gain</i> is the space that merging it would reclaim: its garbage, and its tombstones once all those
- * that may be droppable together exceed a quarter of the policy's dead ratio. A sealed segment qualifies if:
+ * <p>A manual merge takes every segment with a gain. A background round takes about one segment's worth of copies from
+ * those that the policy wants merged, in the order of RAMCloud's score: gain × age ÷ bytes to copy. Age favors cold
+ * segments, whose copies stay live, while a young segment that is dying fast is left to die further.
  *
- * <ul>
- *   <li>the store has reached a policy threshold and the segment has at least the average ratio of garbage;
- *   <li>the segment has reached a per-segment threshold;
- *   <li>puts are about to be rejected and it has a quarter of the dead ratio; or
- *   <li>deletes are about to be rejected and it has any gain.
- * </ul>
- *
- * <p>Segments are taken in order of gain ratio while the output fits into one new segment per thread. A round therefore
- * never copies more per reclaimed byte than the average segment would require. Merging terminates because each round
- * either shrinks the store or finds that its tombstones must stay, after which they are ignored for a while. Small
- * segments are merged into one only if no segment qualifies.
+ * <p>Merging terminates because each round either shrinks the store or finds that its tombstones must stay, after which
+ * they are ignored for a while.
  */
-final class MergePicker {
+public final class MergePicker {
 
     /** A round must reclaim 1/N of a new segment's length to justify its fsyncs. */
     private static final int MIN_GAIN_DIVISOR = 16;
@@ -41,11 +36,14 @@ final class MergePicker {
     /** The same limit when the disk is nearly full. */
     private static final int MIN_URGENT_GAIN_DIVISOR = 64;
 
-    /** Tombstones, and segments on a full disk, qualify at 1/N of the dead ratio. */
-    private static final int QUARTER = 4;
+    /** A round ends at a gain of this many segments, because the controller counts space that is not free yet. */
+    private static final int MAX_GAIN_SEGMENTS = 2;
+
+    /** Tombstones count, and a segment is worth copying, from 1/N of the policy's dead ratio. */
+    private static final int MIN_RATIO_DIVISOR = 4;
 
     private static final long SMALL = 256 << 10;
-    private static final int SMALL_SHARE = 64;
+    private static final int SMALL_DIVISOR = 64;
 
     /**
      * Above this many segments, any below a quarter of the target length counts as small. A backup every minute seals a
@@ -53,188 +51,267 @@ final class MergePicker {
      */
     private static final int MANY_SEGMENTS = 1_000;
 
-    private final Parameters terms;
-    private final List<Exclusion> excluded = new ArrayList<>();
-    private final List<Input> inputs = new ArrayList<>();
-    private long total;
+    /** What is known about the tombstones of a segment. */
+    enum Tombstones {
+        /** Never evaluated, or enough older garbage has been reclaimed since. */
+        DUE,
+        /** A merge kept them, and some older garbage has been reclaimed since. */
+        UNCERTAIN,
+        /** A merge kept them, and nothing older has changed since. */
+        NEEDED,
+        /** Retained for the change feed. */
+        RETAINED
+    }
 
     /**
-     * The parameters of the selection, other than the segments.
+     * A segment as the picker sees it.
+     *
+     * @param standalone whether its dictionary keeps it from being combined with other small segments
+     * @param refused why it cannot be merged now, or null
+     */
+    record Candidate(
+            SegmentStats stats,
+            Tombstones tombstones,
+            boolean standalone,
+            @Nullable String refused) {
+        long dead() {
+            return stats.deadBytes();
+        }
+    }
+
+    /**
+     * The parameters of a background round.
      *
      * @param minGarbage the minimum garbage worth merging, in bytes
      * @param length the target length of a new segment, in bytes
-     * @param threads the number of outputs that a round may write in parallel
      * @param room the bytes available for output
-     * @param pressure the current disk pressure
      */
-    record Parameters(
-            MergePolicy policy, long minGarbage, long length, int threads, long room, DiskPressure pressure) {}
+    record Parameters(MergePolicy policy, long minGarbage, long length, long room, DiskPressure pressure) {}
 
-    /** A mergeable segment and the bytes that merging it would reclaim. */
-    private record Input(SegmentStats stats, long gain, boolean standalone) {
-        double share() {
-            return (double) gain / stats.length();
+    /**
+     * A segment that may be merged.
+     *
+     * @param age the number of such segments that are at least as new. Unlike a time, it survives restarts, and it
+     *     cannot grow until it outweighs any difference in garbage
+     */
+    private record Input(Candidate candidate, long gain, int age) {
+        long length() {
+            return candidate.stats.length();
         }
 
-        long copied() {
-            return stats.length() - gain;
+        double ratio() {
+            return (double) gain / length();
         }
 
-        /**
-         * An upper bound on the bytes to copy: tombstones may have to stay, and expired records may become tombstones.
-         */
-        long maxBytes() {
-            return stats.length() - stats.deadBytes() + stats.expiredBytes() - SegmentHeader.LENGTH;
+        long bytesToCopy() {
+            return length() - gain - SegmentHeader.LENGTH;
+        }
+
+        /** An upper bound: tombstones may have to stay, and expired records may become tombstones. */
+        long maxBytesToCopy() {
+            return length() - candidate.dead() + candidate.stats.expiredBytes() - SegmentHeader.LENGTH;
+        }
+
+        double score() {
+            return (double) gain * age / Math.max(1, bytesToCopy());
         }
     }
 
-    private MergePicker(Parameters terms) {
-        this.terms = terms;
-    }
+    /** The segments that may be merged, oldest first. */
+    private final List<Candidate> eligible = new ArrayList<>();
 
-    /** Returns the next round and the reasons for excluding the other segments. Empty if nothing is worth merging. */
-    static MergePlan next(List<Candidate> segments, Parameters terms) {
-        return new MergePicker(terms).choose(segments);
-    }
+    private final List<Exclusion> excluded = new ArrayList<>();
 
-    private MergePlan choose(List<Candidate> segments) {
-        addAll(segments);
-        List<Input> round = round(wanted());
-        if (round.isEmpty()) {
-            round = small();
-        }
-        List<SegmentStats> chosen = round.stream().map(Input::stats).toList();
-        long copied = 0;
-        long gain = (round.size() - 1L) * SegmentHeader.LENGTH;
-        for (Input input : round) {
-            copied += input.copied();
-            gain += input.gain;
-        }
-        Set<Long> ids = chosen.stream().map(SegmentStats::id).collect(Collectors.toSet());
-        for (Input input : inputs) {
-            if (!ids.contains(input.stats.id())) {
-                excluded.add(new Exclusion(input.stats.id(), input.stats.fileName(), reason(input, !round.isEmpty())));
-            }
-        }
-        return new MergePlan(chosen, copied, Math.max(0, gain), excluded);
-    }
-
-    private void addAll(List<Candidate> segments) {
-        List<Candidate> eligible = new ArrayList<>();
-        long due = 0;
+    private MergePicker(List<Candidate> segments, Function<Candidate, @Nullable String> refusal) {
         for (Candidate candidate : segments) {
-            String reason = ineligible(candidate);
+            String reason = refusal.apply(candidate);
             if (reason != null) {
-                excluded.add(ManualMergePicker.exclusion(candidate, reason));
-                continue;
+                exclude(candidate, reason);
+            } else if (candidate.stats.damaged()) {
+                exclude(candidate, "damaged: left unchanged until it is repaired");
+            } else {
+                eligible.add(candidate);
             }
-            eligible.add(candidate);
-            total += candidate.stats().length();
-            due += candidate.tombstonesDue() ? candidate.stats().tombstoneBytes() : 0;
         }
-        boolean tombstones = due * QUARTER > total * terms.policy.deadRatio();
+    }
+
+    /** Plans a manual merge of a store that has not been merged since it was opened. */
+    public static MergePlan manual(List<SegmentStats> segments) {
+        List<Candidate> candidates = segments.stream()
+                .map(stats -> new Candidate(stats, Tombstones.DUE, false, null))
+                .toList();
+        return manual(candidates, null, Set.of());
+    }
+
+    /**
+     * Plans a manual merge of the chosen segments, or of all if {@code chosen} is null.
+     *
+     * @param toConvert the segments to select even without a gain
+     * @throws IllegalArgumentException if a chosen segment does not exist
+     */
+    static MergePlan manual(List<Candidate> segments, @Nullable Collection<Long> chosen, Set<Long> toConvert) {
+        Set<Long> missing = new HashSet<>(chosen == null ? Set.of() : chosen);
+        segments.forEach(candidate -> missing.remove(candidate.stats.id()));
+        if (!missing.isEmpty()) {
+            throw new IllegalArgumentException("no such segments: " + missing);
+        }
+        MergePicker picker = new MergePicker(
+                segments, one -> chosen == null || chosen.contains(one.stats.id()) ? null : "not chosen");
+        Set<Candidate> eligible = new HashSet<>(picker.eligible);
+        List<Input> inputs = picker.inputs(candidate -> dropsTombstones(candidate, segments, eligible));
+        List<Input> selected = inputs.stream()
+                .filter(input -> input.gain > 0 || toConvert.contains(input.candidate.stats.id()))
+                .toList();
+        return picker.plan(inputs, selected, 0);
+    }
+
+    /**
+     * Whether a manual merge can probably drop a segment's tombstones. It can if every segment with older records is
+     * either merged too or free of garbage, because a tombstone never shadows a live record.
+     */
+    private static boolean dropsTombstones(Candidate candidate, List<Candidate> segments, Set<Candidate> merged) {
+        if (candidate.tombstones == Tombstones.RETAINED || candidate.stats.tombstoneBytes() == 0) {
+            return false;
+        }
+        List<Candidate> shadowed = segments.stream()
+                .filter(other -> other.stats.id() != candidate.stats.id() && other.dead() > 0)
+                .filter(other -> other.stats.minVersion() < candidate.stats.maxVersion())
+                .toList();
+        return merged.containsAll(shadowed) && (candidate.tombstones != Tombstones.NEEDED || !shadowed.isEmpty());
+    }
+
+    /** Plans the next background round, which is empty if nothing is worth merging. Segments are ordered by id. */
+    static MergePlan background(List<Candidate> segments, Parameters limits) {
+        MergePicker picker = new MergePicker(
+                segments, one -> one.stats.state() == SegmentStats.State.SEALED ? one.refused : "not sealed yet");
+        long total = 0;
+        long due = 0;
+        for (Candidate candidate : picker.eligible) {
+            total += candidate.stats.length();
+            due += candidate.tombstones == Tombstones.DUE ? candidate.stats.tombstoneBytes() : 0;
+        }
+        boolean tombstonesCount = due * MIN_RATIO_DIVISOR > total * limits.policy.deadRatio();
+        List<Input> inputs = picker.inputs(candidate -> tombstonesCount && candidate.tombstones == Tombstones.DUE);
+        List<Input> round = forGarbage(wanted(inputs, total, limits), limits);
+        round = round.isEmpty() ? small(inputs, limits) : round;
+        return picker.plan(inputs, round, Math.max(0, round.size() - 1L) * SegmentHeader.LENGTH);
+    }
+
+    private List<Input> inputs(Predicate<Candidate> countTombstones) {
+        List<Input> inputs = new ArrayList<>();
         for (Candidate candidate : eligible) {
-            SegmentStats stats = candidate.stats();
-            boolean count = tombstones && candidate.tombstonesDue();
-            inputs.add(
-                    new Input(stats, stats.deadBytes() + (count ? stats.tombstoneBytes() : 0), candidate.standalone()));
+            long tombstones = countTombstones.test(candidate) ? candidate.stats.tombstoneBytes() : 0;
+            inputs.add(new Input(candidate, candidate.dead() + tombstones, eligible.size() - inputs.size()));
         }
+        return inputs;
     }
 
-    private static @Nullable String ineligible(Candidate candidate) {
-        if (candidate.stats().damaged()) {
-            return ManualMergePicker.DAMAGED;
-        }
-        return candidate.stats().state() == SegmentStats.State.SEALED ? candidate.refused() : "not sealed yet";
+    /** Returns the segments that a threshold of the policy, or the lack of disk space, makes worth merging. */
+    private static List<Input> wanted(List<Input> inputs, long total, Parameters limits) {
+        MergePolicy policy = limits.policy;
+        long gain = gain(inputs);
+        double worthCopying = policy.deadRatio() / MIN_RATIO_DIVISOR;
+        double overThreshold = gain >= GarbageMarks.low(policy, total - gain, limits.minGarbage)
+                ? Math.min(worthCopying, (double) gain / total)
+                : Double.MAX_VALUE;
+        double minRatio =
+                switch (limits.pressure) {
+                    case NONE -> overThreshold;
+                    case OF_PUTS -> Math.min(overThreshold, worthCopying);
+                    case OF_DELETES -> 0;
+                };
+        long minGain =
+                switch (limits.pressure) {
+                    case NONE -> limits.length / MIN_GAIN_DIVISOR;
+                    case OF_PUTS -> limits.length / MIN_URGENT_GAIN_DIVISOR;
+                    case OF_DELETES -> 1;
+                };
+        List<Input> wanted = inputs.stream()
+                .filter(input -> input.gain > 0)
+                .filter(input -> input.ratio() >= Math.min(minRatio, policy.segmentDeadRatio())
+                        || input.gain >= policy.segmentDeadBytes())
+                .toList();
+        return gain(wanted) >= minGain ? wanted : List.of();
     }
 
-    private List<Input> wanted() {
-        MergePolicy policy = terms.policy;
-        long gain = inputs.stream().mapToLong(Input::gain).sum();
-        double average = (double) gain / total;
-        double minShare = Double.MAX_VALUE;
-        if (gain > 0 && gain >= threshold()) {
-            minShare = average;
-        }
-        if (terms.pressure != DiskPressure.NONE) {
-            minShare = terms.pressure == DiskPressure.OF_DELETES ? 0 : Math.min(minShare, policy.deadRatio() / QUARTER);
-        }
-        List<Input> wanted = new ArrayList<>();
-        long worth = 0;
-        for (Input input : inputs) {
-            boolean alone = input.share() >= policy.segmentDeadRatio() || input.gain >= policy.segmentDeadBytes();
-            if (input.gain > 0 && (alone || input.share() >= minShare)) {
-                wanted.add(input);
-                worth += input.gain;
-            }
-        }
-        return worth >= minGain() ? wanted : List.of();
+    private static long gain(List<Input> inputs) {
+        return inputs.stream().mapToLong(Input::gain).sum();
     }
 
-    private long threshold() {
-        return GarbageThreshold.forMerging(terms.policy, total, terms.minGarbage);
-    }
-
-    private long minGain() {
-        return switch (terms.pressure) {
-            case NONE -> terms.length / MIN_GAIN_DIVISOR;
-            case OF_PUTS -> terms.length / MIN_URGENT_GAIN_DIVISOR;
-            case OF_DELETES -> 1;
-        };
-    }
-
-    /** Returns as many inputs as one round may copy, by descending gain ratio, or by ascending size if space is low. */
-    private List<Input> round(List<Input> wanted) {
-        Comparator<Input> order = Comparator.comparingDouble(Input::share).reversed();
+    private static List<Input> forGarbage(List<Input> wanted, Parameters limits) {
         List<Input> sorted = new ArrayList<>(wanted);
-        sorted.sort(order.thenComparingLong(input -> input.stats.id()));
-        if (!sorted.isEmpty() && sorted.get(0).maxBytes() > terms.room / 2) {
-            sorted.sort(Comparator.comparingLong(Input::maxBytes));
+        // On a full disk, the space that a round frees now matters more than the copies that it saves later.
+        sorted.sort(
+                Comparator.<Input>comparingDouble(limits.pressure == DiskPressure.NONE ? Input::score : Input::ratio)
+                        .reversed());
+        if (!sorted.isEmpty() && sorted.get(0).maxBytesToCopy() > limits.room / 2) {
+            sorted.sort(Comparator.comparingLong(Input::maxBytesToCopy));
         }
-        return fill(sorted);
+        return fill(sorted, limits);
     }
 
-    private List<Input> fill(List<Input> sorted) {
+    private static List<Input> small(List<Input> inputs, Parameters limits) {
+        long quarter = limits.length / 4;
+        long limit = inputs.size() > MANY_SEGMENTS
+                ? quarter
+                : Math.min(quarter, Math.max(SMALL, limits.length / SMALL_DIVISOR));
+        List<Input> small = inputs.stream()
+                .filter(input -> input.length() < limit && !input.candidate.standalone)
+                .sorted(Comparator.comparingLong(Input::length))
+                .toList();
+        List<Input> round = small.size() < limits.policy.smallSegments() ? List.of() : fill(small, limits);
+        return round.size() > 1 ? round : List.of();
+    }
+
+    /**
+     * Returns the first inputs whose copies fit into one segment and half of the room. One alone may take all of it.
+     */
+    private static List<Input> fill(List<Input> sorted, Parameters limits) {
+        long maxGain = Math.max(MAX_GAIN_SEGMENTS * limits.length, limits.minGarbage);
         List<Input> round = new ArrayList<>();
-        long copied = 0;
+        long gain = 0;
+        long bytes = 0;
         long maxBytes = 0;
         for (Input input : sorted) {
-            copied += input.copied() - SegmentHeader.LENGTH;
-            maxBytes += input.maxBytes();
+            bytes += input.bytesToCopy();
+            maxBytes += input.maxBytesToCopy();
             boolean fits = round.isEmpty()
-                    ? maxBytes <= terms.room
-                    : copied <= terms.length * terms.threads && maxBytes <= terms.room / 2;
-            if (fits) {
-                round.add(input);
-            } else {
-                copied -= input.copied() - SegmentHeader.LENGTH;
-                maxBytes -= input.maxBytes();
+                    ? maxBytes <= limits.room
+                    : bytes <= limits.length && maxBytes <= limits.room / 2 && (gain < maxGain || bytes == 0);
+            if (!fits) {
+                break;
             }
+            round.add(input);
+            gain += input.gain;
         }
         return round;
     }
 
-    private List<Input> small() {
-        long quarter = terms.length / QUARTER;
-        long limit = inputs.size() > MANY_SEGMENTS
-                ? quarter
-                : Math.min(quarter, Math.max(SMALL, terms.length / SMALL_SHARE));
-        List<Input> small = inputs.stream()
-                .filter(input -> input.stats.length() < limit && !input.standalone)
-                .sorted(Comparator.comparingLong(input -> input.stats.length()))
-                .toList();
-        if (small.size() < terms.policy.smallSegments()) {
-            return List.of();
+    private MergePlan plan(List<Input> inputs, List<Input> selected, long savedHeaders) {
+        Set<Input> chosen = new HashSet<>(selected);
+        for (Input input : inputs) {
+            if (!chosen.contains(input)) {
+                exclude(input.candidate, reason(input, !selected.isEmpty()));
+            }
         }
-        List<Input> round = fill(small);
-        return round.size() > 1 ? round : List.of();
+        return new MergePlan(
+                selected.stream().map(input -> input.candidate.stats).toList(),
+                selected.stream()
+                        .mapToLong(input -> input.length() - input.gain)
+                        .sum(),
+                gain(selected) + savedHeaders,
+                excluded);
     }
 
-    private String reason(Input input, boolean others) {
+    private static String reason(Input input, boolean othersSelected) {
         if (input.gain == 0) {
-            return ManualMergePicker.NOTHING;
+            return "nothing to reclaim";
         }
-        String share = Math.round(1000 * input.share()) / 10.0 + "% to reclaim";
-        return share + (others ? ", others come first" : ", which is below every limit of the policy");
+        String share = Math.round(1000 * input.ratio()) / 10.0 + "% to reclaim";
+        return share + (othersSelected ? ", others come first" : ", which is below every limit of the policy");
+    }
+
+    private void exclude(Candidate candidate, String reason) {
+        excluded.add(new Exclusion(candidate.stats.id(), candidate.stats.fileName(), reason));
     }
 }

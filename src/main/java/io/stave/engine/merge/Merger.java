@@ -14,8 +14,9 @@ import io.stave.engine.common.Failures;
 import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.disk.DiskSpace;
+import io.stave.engine.disk.MergeController;
+import io.stave.engine.disk.MergeController.Priority;
 import io.stave.engine.disk.SegmentSizing;
-import io.stave.engine.disk.WriteController;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentNames;
@@ -37,7 +38,6 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -78,7 +78,7 @@ public final class Merger {
     private final BackgroundErrorHandler errorHandler;
     private final Counters counters;
     private final Sweeper sweeper;
-    private final WriteController controller;
+    private final MergeController controller;
     private final ExpiryClock clock;
     private final SegmentSizing sizing;
     private final DiskSpace space;
@@ -99,7 +99,7 @@ public final class Merger {
             MergeInputs inputs,
             Snapshots snapshots,
             Sweeper sweeper,
-            WriteController controller) {
+            MergeController controller) {
         this.store = store;
         this.directory = store.directory();
         this.manifestEditor = store.manifestEditor();
@@ -177,7 +177,7 @@ public final class Merger {
     private void runAll(List<Segment> remaining, MergeCounters merged) throws IOException {
         while (!remaining.isEmpty()) {
             List<Segment> round = inputs.nextRound(remaining);
-            run(round, remaining, merged, bytes -> {});
+            run(round, remaining, merged, Priority.FOREGROUND);
             remaining.removeAll(round);
             settle();
         }
@@ -206,22 +206,20 @@ public final class Merger {
         return inputs.planManual(chosen);
     }
 
-    /**
-     * Executes a background plan in one round, throttled by {@code limiter}. Skips inputs that have been merged since.
-     */
-    MergeCounters round(MergePlan plan, MergeRateLimiter limiter) {
+    /** Executes a background plan in one round. Skips inputs that have been merged since. */
+    MergeCounters round(MergePlan plan, Priority priority) {
         MergeCounters merged = new MergeCounters();
-        reported(merged, true, () -> round(plan, limiter, merged));
+        reported(merged, true, () -> round(plan, priority, merged));
         return merged;
     }
 
-    private void round(MergePlan plan, MergeRateLimiter limiter, MergeCounters merged) {
+    private void round(MergePlan plan, Priority priority, MergeCounters merged) {
         merging.lock();
         try {
             begin();
             merged.begin();
             List<Segment> planned = inputs.of(plan);
-            limiter.during(moved -> run(planned, null, merged, moved));
+            run(planned, null, merged, priority);
             settle();
             count(merged);
         } catch (IOException e) {
@@ -244,7 +242,7 @@ public final class Merger {
     }
 
     /** Whether the running merge should stop pausing, because it is cancelled or another merge is waiting. */
-    public boolean awaited() {
+    private boolean awaited() {
         return closed || merging.hasQueuedThreads();
     }
 
@@ -291,29 +289,25 @@ public final class Merger {
      *
      * @param remaining the unmerged inputs of a manual merge, or null in the background
      */
-    private void run(
-            List<Segment> planned,
-            @Nullable List<Segment> remaining,
-            MergeCounters merged,
-            LongConsumer moved)
+    private void run(List<Segment> planned, @Nullable List<Segment> remaining, MergeCounters merged, Priority priority)
             throws IOException {
-        List<Segment> sound = new ArrayList<>(planned);
+        List<Segment> selected = new ArrayList<>(planned);
         boolean verbatim = inputs.lacksZstd();
-        while (!sound.isEmpty()) {
+        while (!selected.isEmpty()) {
             ensureOpen();
             try {
                 RoundEncoding encoding = verbatim
-                        ? inputs.compression().verbatim(sound)
-                        : inputs.encodingFor(store, sound, remaining, this::ensureOpen);
-                List<Segment> before = List.copyOf(sound);
-                sound.removeAll(inputs.compression().markStandalone(encoding));
-                List<Segment> copies = sound.isEmpty() ? List.of() : attempt(sound, encoding, merged, moved);
+                        ? inputs.compression().verbatim(selected)
+                        : inputs.encodingFor(store, selected, remaining, this::ensureOpen);
+                List<Segment> before = List.copyOf(selected);
+                selected.removeAll(inputs.compression().markStandalone(encoding));
+                List<Segment> copies = selected.isEmpty() ? List.of() : attempt(selected, encoding, merged, priority);
                 if (verbatim) {
                     Stream.concat(before.stream(), copies.stream()).forEach(kept -> merged.notRecoded.add(kept.id()));
                 }
                 return;
             } catch (UnmergeableSegmentException e) {
-                exclude(e, sound, merged);
+                exclude(e, selected, merged);
             } catch (OutputBudget.ExceededException e) {
                 verbatim = true;
             } catch (NoSpaceException | StoreFullException e) {
@@ -326,20 +320,26 @@ public final class Merger {
 
     /** Runs a round once, and returns its committed outputs. */
     private List<Segment> attempt(
-            List<Segment> sound, RoundEncoding encoding, MergeCounters merged, LongConsumer moved)
+            List<Segment> selected, RoundEncoding encoding, MergeCounters merged, Priority priority)
             throws IOException {
-        MergeJob round = newRound(sound, encoding, moved);
+        try (MergeController.Round pace = controller.begin(selected, priority, this::awaited)) {
+            return execute(newRound(selected, encoding, pace), selected, encoding, merged);
+        }
+    }
+
+    private List<Segment> execute(MergeJob round, List<Segment> selected, RoundEncoding encoding, MergeCounters merged)
+            throws IOException {
         List<Segment> copies = new ArrayList<>();
         try {
-            space.round().begin(sound);
+            space.round().begin(selected);
             round.copy();
             if (!round.reclaims() && !inputs.compression().converts(encoding)) {
-                markEvaluated(sound);
-                sound.forEach(input -> merged.withoutGain.add(input.id()));
+                markEvaluated(selected);
+                selected.forEach(input -> merged.withoutGain.add(input.id()));
                 discard(round, copies, null);
                 return List.of();
             }
-            commit(round, sound, copies);
+            commit(round, selected, copies);
         } catch (UnmergeableSegmentException
                 | OutputBudget.ExceededException
                 | NoSpaceException
@@ -352,29 +352,29 @@ public final class Merger {
             discard(round, copies, failure);
             throw failure;
         }
-        finish(round, sound, copies, merged);
+        finish(round, selected, copies, merged);
         return copies;
     }
 
-    private MergeJob newRound(List<Segment> sound, RoundEncoding encoding, LongConsumer moved) {
+    private MergeJob newRound(List<Segment> selected, RoundEncoding encoding, MergeController.Round pace) {
         MergeContext context = new MergeContext(
                 store,
                 keydirUpdater,
                 clock.forDropping(),
                 inputs.retainAfter(),
                 encoding,
-                new OutputBudget(space, sound, encoding.growth()),
+                new OutputBudget(space, selected, encoding.growth()),
                 () -> closed,
-                () -> controller.mergeDutyCycle() < 1,
-                moved,
-                share -> {},
+                controller::hasDurableWriters,
+                pace::moved,
+                pace::progress,
                 logger);
-        return new MergeJob(context, sound, segments.list(), sizing.now(), 1);
+        return new MergeJob(context, selected, segments.list(), sizing.now(), 1);
     }
 
-    private void exclude(UnmergeableSegmentException refused, List<Segment> sound, MergeCounters merged) {
+    private void exclude(UnmergeableSegmentException refused, List<Segment> selected, MergeCounters merged) {
         Segment input = refused.input();
-        sound.remove(input);
+        selected.remove(input);
         if (refused.damaged()) {
             merged.damaged.add(input.id());
             input.markDamaged();
@@ -384,7 +384,7 @@ public final class Merger {
         }
         for (Throwable other : refused.getSuppressed()) {
             if (other instanceof UnmergeableSegmentException another) {
-                exclude(another, sound, merged);
+                exclude(another, selected, merged);
             }
         }
     }

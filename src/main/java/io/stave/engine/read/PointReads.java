@@ -9,7 +9,6 @@ import io.stave.engine.common.Counters;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeyBytes;
-import io.stave.engine.common.ReadLatency;
 import io.stave.engine.format.blob.BlobFile;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
@@ -32,9 +31,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PointReads {
 
-    /** Each thread samples the latency of one get in 1,024, when these bits of its counter are zero. */
-    private static final int SAMPLE_MASK = 1024 - 1;
-
     private static final PerThread<Scratch> SCRATCH = new PerThread<>(Scratch::new);
 
     private final ReadPath path;
@@ -44,7 +40,6 @@ public final class PointReads {
     private final ReaderEpoch epoch;
     private final Counters counters;
     private final ExpiryClock clock;
-    private final ReadLatency latency;
     private final EventDispatcher events;
     private final BlobFiles blobs;
 
@@ -58,16 +53,9 @@ public final class PointReads {
         boolean expired;
         int expiredSegment;
         int expiredOffset;
-
-        private int gets;
-
-        /** Whether to sample the latency of this get. */
-        boolean measured() {
-            return (++gets & SAMPLE_MASK) == 0;
-        }
     }
 
-    PointReads(ReadPath path, ReadContext store, ColdReads cold, Counters counters, ReadLatency latency) {
+    PointReads(ReadPath path, ReadContext store, ColdReads cold, Counters counters) {
         this.path = path;
         this.cold = cold;
         this.heads = new RecordHeads(cold, store.clock());
@@ -75,7 +63,6 @@ public final class PointReads {
         this.epoch = store.epoch();
         this.counters = counters;
         this.clock = store.clock();
-        this.latency = latency;
         this.events = store.events();
         this.blobs = store.blobs();
     }
@@ -85,19 +72,12 @@ public final class PointReads {
     }
 
     public byte @Nullable [] get(KeyBytes key) {
-        Scratch scratch = scratchFor(key);
-        if (scratch.measured()) {
-            long started = System.nanoTime();
-            byte[] value = get(key, scratch, null);
-            latency.add(System.nanoTime() - started);
-            return value;
-        }
-        return get(key, scratch, null);
+        return get(key, scratchFor(key), null);
     }
 
     /** A get that takes the record from {@code ahead} if it is there. */
     public byte @Nullable [] get(KeyBytes key, @Nullable Extent ahead) {
-        return ahead == null ? get(key) : get(key, scratchFor(key), ahead);
+        return get(key, scratchFor(key), ahead);
     }
 
     private byte @Nullable [] get(KeyBytes key, Scratch scratch, @Nullable Extent ahead) {

@@ -3,7 +3,6 @@ package io.stave.engine.read;
 import io.stave.StoreClosedException;
 import io.stave.engine.common.Counters;
 import io.stave.engine.common.KeyBytes;
-import io.stave.engine.common.ReadLatency;
 import io.stave.engine.io.MappedFile;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.StoreDirectory;
@@ -74,11 +73,11 @@ public final class ReadPath {
         }
     }
 
-    public ReadPath(ReadContext store, Counters counters, ReadLatency latency) {
+    public ReadPath(ReadContext store, Counters counters) {
         this.directory = store.directory();
         this.epoch = store.epoch();
         this.view = new View(null, store.keydir(), store.segments());
-        this.points = new PointReads(this, store, cold, counters, latency);
+        this.points = new PointReads(this, store, cold, counters);
         this.ahead = new ReadAhead(this, epoch, cold);
         this.deferred = new DeferredReads(this, store, counters);
     }

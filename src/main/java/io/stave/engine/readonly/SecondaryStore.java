@@ -15,7 +15,6 @@ import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.ProgressMeter;
-import io.stave.engine.common.ReadLatency;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
@@ -131,7 +130,7 @@ public final class SecondaryStore {
         this.stats = new StatsReport(counters, firstLoad::report);
         ReadContext reading =
                 new ReadContext(directory, hash, view.keydir(), view.segments(), epoch, clock, events, blobFiles);
-        this.reads = new ReadPath(reading, counters, new ReadLatency());
+        this.reads = new ReadPath(reading, counters);
         this.completeFrom = completeFrom(view);
         this.changes = new StoreChanges.Store(
                 view.manifest().storeId(), new ReadOnlyChangeSource(this), reads, hash, blobFiles, clock, events);

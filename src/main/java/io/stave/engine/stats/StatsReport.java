@@ -5,7 +5,7 @@ import io.stave.RecoveryReport;
 import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.engine.common.Counters;
-import io.stave.engine.disk.WriteController;
+import io.stave.engine.disk.MergeController;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.merge.Merger;
 import io.stave.engine.segments.LiveBlobs;
@@ -44,7 +44,7 @@ public final class StatsReport {
             WriteQueue writeQueue,
             Merger merger,
             Snapshots snapshots,
-            WriteController controller) {
+            MergeController controller) {
         return of(
                 keydir,
                 segments,
@@ -62,7 +62,7 @@ public final class StatsReport {
                         counters.mergeBytesRead.get(),
                         counters.mergeBytesWritten.get()),
                 snapshots.stats(),
-                new Stats.BackPressure(controller.lastNanos(), controller.totalNanos()));
+                new Stats.BackPressure(controller.lastWaitNanos(), controller.totalWaitNanos()));
     }
 
     /** Returns the statistics of a read-only store. */

@@ -8,7 +8,7 @@ import io.stave.engine.common.ChangeSignal;
 import io.stave.engine.common.Counters;
 import io.stave.engine.common.NoInline;
 import io.stave.engine.common.RecoverableErrors.Work;
-import io.stave.engine.disk.WriteController;
+import io.stave.engine.disk.MergeController;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.log.ActiveLog;
@@ -38,7 +38,7 @@ public final class GroupCommit {
     private final Counters counters;
     private final ChangeSignal changeSignal;
     private final PeriodicSync periodicSync;
-    private final WriteController controller;
+    private final MergeController controller;
     private final LongConsumer garbage;
     private final LiveBlobs blobs;
     private final Consumer<BlobReference> blobRemoval;
@@ -60,7 +60,7 @@ public final class GroupCommit {
             ActiveLog log,
             KeydirUpdater keydirUpdater,
             PeriodicSync periodicSync,
-            WriteController controller,
+            MergeController controller,
             LiveBlobs blobs,
             ChangeSignal changeSignal,
             LongConsumer garbage,
@@ -126,7 +126,7 @@ public final class GroupCommit {
         GroupRecords records = group.records;
         if (records.count() > 0) {
             if (records.puts() > 0) {
-                controller.admit(records.bytes(), log.fullness());
+                controller.admit(records.bytes(), log.diskIsLow());
             }
             manifestEditor.reserveUpTo(records.lastSequence());
             Segment segment = NoInline.get(() -> log.append(records, group.force()));
@@ -143,7 +143,7 @@ public final class GroupCommit {
                 changeSignal.changed();
                 releaseBlobs();
             } else {
-                group.quick = blobs.isEmpty() && !controller.engaged() && log.fullness() == 0;
+                group.quick = blobs.isEmpty() && !controller.throttling() && !log.diskIsLow();
             }
             counters.committed(records.count(), records.puts(), group.batches);
             periodicSync.request(group.intervalNanos());

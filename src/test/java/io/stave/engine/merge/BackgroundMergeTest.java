@@ -416,7 +416,7 @@ class BackgroundMergeTest {
     @Test
     void mergePlanExplainsWhySegmentsAreExcluded() throws IOException {
         try (Stave store = halfDead(directory)) {
-            MergePlan plan = merge(store).choose(1);
+            MergePlan plan = merge(store).choose();
             Set<Long> ids = new HashSet<>(plan.segmentIds());
             plan.excluded().forEach(exclusion -> ids.add(exclusion.segmentId()));
             assertEquals(store.stats().segments().size(), ids.size());

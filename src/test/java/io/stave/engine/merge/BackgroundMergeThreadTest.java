@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.stave.Durability;
 import io.stave.MergePolicy;
@@ -15,6 +14,7 @@ import io.stave.Stave;
 import io.stave.StoreFailedException;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
+import io.stave.engine.disk.MergeController;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
@@ -26,13 +26,10 @@ import io.stave.engine.support.QuietLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -113,61 +110,6 @@ class BackgroundMergeThreadTest {
         store.close();
         assertFalse(merging());
         assertEquals(List.of(), files.leaks());
-    }
-
-    /**
-     * Each thread needs a multiple of the longest value in memory, so a heap may suffice for one thread but not for
-     * all.
-     */
-    @Tag("long")
-    @Test
-    void mergeFallsBackToOneThreadWhenOutOfMemory() {
-        assumeTrue(Runtime.getRuntime().availableProcessors() > 1, "parallel merges require several processors");
-        AtomicInteger refused = new AtomicInteger();
-        directory.rule((act, name, position, length) -> {
-            String thread = Thread.currentThread().getName();
-            if (thread.startsWith(THREAD) && act == FileOp.FORCE) {
-                LockSupport.parkNanos(5_000_000); // so that writers are throttled
-            }
-            if (thread.equals("stave-merge-helper") && act == FileOp.CREATE) {
-                refused.incrementAndGet();
-                throw new OutOfMemoryError("for this test");
-            }
-        });
-        Gate gate = directory.hold(FileOp.CREATE, name -> onMergeThread() && GateDirectory.segment(name));
-        SplittableRandom random = new SplittableRandom(7); // so that each segment keeps many live records
-        int[] last = new int[KEYS];
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(10);
-        try (Stave store = open(OPTIONS)) {
-            for (int i = 0; i < KEYS || !store.stats().backPressure().engaged(); i++) {
-                putRandom(store, i, random, last);
-            }
-            directory.open(gate);
-            for (int i = 0; refused.get() == 0 && System.nanoTime() < deadline; i++) {
-                putRandom(store, KEYS + i, random, last);
-            }
-            assertTrue(refused.get() > 0, "no second merge thread was started");
-            long merged = store.stats().merges().count();
-            deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(10);
-            for (int i = 0; store.stats().merges().count() < merged + 10 && System.nanoTime() < deadline; i++) {
-                putRandom(store, KEYS + i, random, last);
-            }
-            assertTrue(store.stats().merges().count() >= merged + 10, "merging continues");
-            assertTrue(
-                    refused.get() < Runtime.getRuntime().availableProcessors(),
-                    "parallel merging was attempted only once: " + refused);
-            for (int key = 0; key < KEYS; key++) {
-                assertArrayEquals(Keys.value(last[key], 500), store.get(key(key)));
-            }
-        }
-        assertEquals(List.of(), files.leaks());
-    }
-
-    /** Puts each key once, then random keys. */
-    private static void putRandom(Stave store, int i, SplittableRandom random, int[] last) {
-        int key = i < KEYS ? i : random.nextInt(KEYS);
-        last[key] = i;
-        store.put(key(key), Keys.value(i, 500));
     }
 
     @Test
@@ -304,32 +246,13 @@ class BackgroundMergeThreadTest {
         Background.await(() -> {
             put(store, puts.getAndIncrement());
             return Thread.getAllStackTraces().entrySet().stream()
+                    .filter(entry -> entry.getKey().getState() == Thread.State.TIMED_WAITING)
                     .filter(entry -> entry.getKey().getName().equals(THREAD))
                     .flatMap(entry -> Stream.of(entry.getValue()))
-                    .anyMatch(frame -> frame.getClassName().equals(MergeRateLimiter.class.getName())
-                            && frame.getMethodName().equals("sleepUntil"));
+                    .anyMatch(frame -> frame.getClassName().equals(MergeController.Round.class.getName())
+                            && frame.getMethodName().equals("pause"));
         });
         return puts.get();
-    }
-
-    @Tag("long")
-    @Test
-    void backlogFoundByAnOpenDoesNotThrottleWriters() {
-        try (Stave store = open(OPTIONS.mergePolicy(MergePolicy.manual()))) {
-            long twoStepsAboveTheThreshold = (4 << 20) + (128 << 10);
-            for (int i = 0; store.stats().space().deadBytes() < twoStepsAboveTheThreshold; i++) {
-                IntStream.range(0, 20).forEach(key -> put(store, key));
-                store.put(permanentKey(i), new byte[1]); // so that every round needs an output
-            }
-        }
-        GateDirectory later = new GateDirectory(files.afterCrash(CrashState.syncedOnly()));
-        Gate gate = later.hold(FileOp.CREATE, name -> onMergeThread() && GateDirectory.segment(name));
-        try (Stave store = Engine.open(later, OPTIONS, false)) {
-            IntStream.range(0, 10).forEach(key -> put(store, key));
-            boolean engaged = store.stats().backPressure().engaged();
-            later.open(gate);
-            assertFalse(engaged);
-        }
     }
 
     @Test

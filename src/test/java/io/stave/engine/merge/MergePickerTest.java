@@ -9,8 +9,9 @@ import io.stave.MergePolicy;
 import io.stave.SegmentStats;
 import io.stave.SegmentStats.State;
 import io.stave.engine.disk.DiskPressure;
-import io.stave.engine.merge.ManualMergePicker.Candidate;
+import io.stave.engine.merge.MergePicker.Candidate;
 import io.stave.engine.merge.MergePicker.Parameters;
+import io.stave.engine.merge.MergePicker.Tombstones;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -46,8 +47,8 @@ class MergePickerTest {
         return new Candidate(
                 new SegmentStats(
                         id, id + ".seg", state, length, live, dead, 0, tombstones, false, id * 10, id * 10 + 9),
-                !due,
-                due && tombstones > 0,
+                due ? Tombstones.DUE : Tombstones.NEEDED,
+                false,
                 refused);
     }
 
@@ -66,13 +67,14 @@ class MergePickerTest {
                         true,
                         s.minVersion(),
                         s.maxVersion()),
-                candidate.tombstonesEvaluated(),
-                candidate.tombstonesDue(),
+                candidate.tombstones(),
+                false,
                 null);
     }
 
     private static MergePlan next(MergePolicy policy, Candidate... segments) {
-        return MergePicker.next(List.of(segments), new Parameters(policy, 0, LENGTH, 1, 1L << 40, DiskPressure.NONE));
+        return MergePicker.background(
+                List.of(segments), new Parameters(policy, 0, LENGTH, 1L << 40, DiskPressure.NONE));
     }
 
     private static String reason(MergePlan plan, long id) {
@@ -127,8 +129,33 @@ class MergePickerTest {
     void mergeRoundWritesAtMostOneSegment() {
         MergePlan plan = next(
                 POLICY, segment(1, 4000, 6000), segment(2, 4100, 5900), segment(3, 4200, 5800), segment(4, 1000, 1900));
-        assertEquals(List.of(1L, 2L, 4L), sorted(plan), "the third segment does not fit, but the fourth does");
-        assertTrue(plan.liveBytes() <= LENGTH + 3 * HEADER);
+        assertEquals(List.of(1L, 2L), plan.segmentIds(), "the third segment does not fit, and the fourth can wait");
+    }
+
+    @Test
+    void oldSegmentGoesBeforeAYoungOneWithMoreGarbage() {
+        Candidate[] segments = {segment(1, 7000, 3000), segment(2, 10_000, 0), segment(3, 5500, 4500)};
+        assertEquals(List.of(1L), next(POLICY, segments).segmentIds());
+        Parameters lowDisk = new Parameters(POLICY, 0, LENGTH, 1 << 20, DiskPressure.OF_PUTS);
+        assertEquals(
+                List.of(3L), MergePicker.background(List.of(segments), lowDisk).segmentIds());
+    }
+
+    @Test
+    void ageDoesNotJustifyCopyingASegmentWithLittleGarbage() {
+        Candidate[] segments = new Candidate[40];
+        Arrays.setAll(
+                segments, i -> i == 0 ? segment(1, 9500, 500) : segment(i + 1, i < 39 ? 10 : 6000, i < 39 ? 0 : 6000));
+        assertEquals(List.of(40L), next(NONE.deadRatio(0.23), segments).segmentIds());
+    }
+
+    @Test
+    void roundEndsAtAGainOfTwoSegmentsUnlessItCopiesNothing() {
+        Candidate[] segments = new Candidate[9];
+        Arrays.setAll(segments, i -> segment(i + 1, 1000, 9000));
+        assertEquals(List.of(1L, 2L, 3L), next(POLICY, segments).segmentIds());
+        Arrays.setAll(segments, i -> segment(i + 1, i == 0 ? 1000 : 0, 9000));
+        assertEquals(8, next(POLICY, segments).inputs().size());
     }
 
     @Test
@@ -192,42 +219,44 @@ class MergePickerTest {
     @Test
     void largerSegmentsAreCombinedAboveAThousandSegments() {
         long length = 256 << 20;
-        Parameters parameters = new Parameters(POLICY, 0, length, 1, 1L << 40, DiskPressure.NONE);
+        Parameters parameters = new Parameters(POLICY, 0, length, 1L << 40, DiskPressure.NONE);
         Candidate[] many = new Candidate[1_001];
         Arrays.setAll(many, i -> segment(i + 1, length / 5, 0));
-        assertTrue(MergePicker.next(List.of(many).subList(1, 1_001), parameters).isEmpty());
-        assertEquals(5, MergePicker.next(List.of(many), parameters).inputs().size());
+        assertTrue(MergePicker.background(List.of(many).subList(1, 1_001), parameters)
+                .isEmpty());
+        assertEquals(
+                5, MergePicker.background(List.of(many), parameters).inputs().size());
         Arrays.setAll(many, i -> segment(i + 1, length / 4, 0));
-        assertTrue(MergePicker.next(List.of(many), parameters).isEmpty());
+        assertTrue(MergePicker.background(List.of(many), parameters).isEmpty());
     }
 
     @Test
     void smallSegmentThresholdScalesWithTargetSegmentSize() {
         Candidate[] early = new Candidate[12];
         Arrays.setAll(early, i -> segment(i + 1, (1 << 20) - 1000, 0));
-        Parameters parameters = new Parameters(POLICY, 0, 60 << 20, 1, 1L << 40, DiskPressure.NONE);
-        assertTrue(MergePicker.next(List.of(early), parameters).isEmpty());
-        Parameters larger = new Parameters(POLICY, 0, 256 << 20, 1, 1L << 40, DiskPressure.NONE);
-        assertEquals(12, MergePicker.next(List.of(early), larger).inputs().size());
+        Parameters parameters = new Parameters(POLICY, 0, 60 << 20, 1L << 40, DiskPressure.NONE);
+        assertTrue(MergePicker.background(List.of(early), parameters).isEmpty());
+        Parameters larger = new Parameters(POLICY, 0, 256 << 20, 1L << 40, DiskPressure.NONE);
+        assertEquals(12, MergePicker.background(List.of(early), larger).inputs().size());
     }
 
     @Test
     void nearlyFullDiskLowersTheMergeThresholds() {
         Candidate[] segments = {segment(1, 9000, 900), segment(2, 9500, 400)};
         assertTrue(next(POLICY, segments).isEmpty());
-        MergePlan urgent = MergePicker.next(
-                List.of(segments), new Parameters(POLICY, 0, LENGTH, 1, 1 << 20, DiskPressure.OF_PUTS));
+        MergePlan urgent = MergePicker.background(
+                List.of(segments), new Parameters(POLICY, 0, LENGTH, 1 << 20, DiskPressure.OF_PUTS));
         assertEquals(List.of(1L), urgent.segmentIds());
     }
 
     @Test
     void anyGarbageIsMergedWhenDiskIsTooFullForDeletes() {
         Candidate[] segments = {segment(1, 9000, 12), segment(2, 9500, 0)};
-        assertTrue(
-                MergePicker.next(List.of(segments), new Parameters(POLICY, 0, LENGTH, 1, 1 << 20, DiskPressure.OF_PUTS))
-                        .isEmpty());
-        MergePlan plan = MergePicker.next(
-                List.of(segments), new Parameters(POLICY, 0, LENGTH, 1, 1 << 20, DiskPressure.OF_DELETES));
+        assertTrue(MergePicker.background(
+                        List.of(segments), new Parameters(POLICY, 0, LENGTH, 1 << 20, DiskPressure.OF_PUTS))
+                .isEmpty());
+        MergePlan plan = MergePicker.background(
+                List.of(segments), new Parameters(POLICY, 0, LENGTH, 1 << 20, DiskPressure.OF_DELETES));
         assertEquals(List.of(1L), plan.segmentIds());
     }
 
@@ -236,23 +265,25 @@ class MergePickerTest {
     void mergePlanFitsFreeSpaceEvenIfNoTombstoneIsDropped() {
         Candidate[] segments = {tombstones(1, 0, 100, 3000, true), tombstones(2, 0, 90, 2900, true)};
         assertEquals(2, next(POLICY, segments).inputs().size());
-        Parameters tight = new Parameters(POLICY, 0, LENGTH, 1, 3100, DiskPressure.OF_PUTS);
-        assertEquals(1, MergePicker.next(List.of(segments), tight).inputs().size());
-        Parameters tighter = new Parameters(POLICY, 0, LENGTH, 1, 2800, DiskPressure.OF_PUTS);
-        assertTrue(MergePicker.next(List.of(segments), tighter).isEmpty());
+        Parameters tight = new Parameters(POLICY, 0, LENGTH, 3100, DiskPressure.OF_PUTS);
+        assertEquals(
+                1, MergePicker.background(List.of(segments), tight).inputs().size());
+        Parameters tighter = new Parameters(POLICY, 0, LENGTH, 2800, DiskPressure.OF_PUTS);
+        assertTrue(MergePicker.background(List.of(segments), tighter).isEmpty());
     }
 
     @Test
     void lowSpacePrefersSegmentsWithLeastLiveData() {
         Candidate[] segments = {segment(1, 4000, 6000), segment(2, 900, 800)};
         assertEquals(1, next(POLICY, segments).segmentIds().get(0));
-        Parameters tight = new Parameters(POLICY, 0, LENGTH, 1, 4000, DiskPressure.OF_PUTS);
-        assertEquals(List.of(2L), MergePicker.next(List.of(segments), tight).segmentIds());
-        Parameters none = new Parameters(POLICY, 0, LENGTH, 1, 0, DiskPressure.OF_PUTS);
-        assertTrue(MergePicker.next(List.of(segments), none).isEmpty());
+        Parameters tight = new Parameters(POLICY, 0, LENGTH, 4000, DiskPressure.OF_PUTS);
+        assertEquals(
+                List.of(2L), MergePicker.background(List.of(segments), tight).segmentIds());
+        Parameters none = new Parameters(POLICY, 0, LENGTH, 0, DiskPressure.OF_PUTS);
+        assertTrue(MergePicker.background(List.of(segments), none).isEmpty());
         assertEquals(
                 List.of(3L),
-                MergePicker.next(List.of(segments[0], segments[1], segment(3, 0, 5000)), none)
+                MergePicker.background(List.of(segments[0], segments[1], segment(3, 0, 5000)), none)
                         .segmentIds(),
                 "a segment without live data needs no space to merge");
     }
@@ -274,7 +305,7 @@ class MergePickerTest {
             }
             DiskPressure pressure = DiskPressure.values()[random.nextInt(3)];
             Parameters parameters =
-                    new Parameters(POLICY, 0, LENGTH, 1, random.nextInt(4) == 0 ? 8000 : 1 << 30, pressure);
+                    new Parameters(POLICY, 0, LENGTH, random.nextInt(4) == 0 ? 8000 : 1 << 30, pressure);
             simulateMerges(segments, parameters, random, seed);
         }
     }
@@ -282,9 +313,9 @@ class MergePickerTest {
     private static void simulateMerges(
             List<Candidate> segments, Parameters parameters, SplittableRandom random, int seed) {
         int rounds = 0;
-        for (MergePlan plan = MergePicker.next(segments, parameters);
+        for (MergePlan plan = MergePicker.background(segments, parameters);
                 !plan.isEmpty();
-                plan = MergePicker.next(segments, parameters)) {
+                plan = MergePicker.background(segments, parameters)) {
             assertTrue(plan.reclaimableBytes() > 0, "seed " + seed);
             assertEquals(segments.size(), plan.inputs().size() + plan.excluded().size());
             assertTrue(++rounds < 500, "seed " + seed + " does not terminate");
@@ -302,9 +333,5 @@ class MergePickerTest {
                 segments.add(tombstones(1000L + rounds, live, 0, tombstones, false));
             }
         }
-    }
-
-    private static List<Long> sorted(MergePlan plan) {
-        return plan.segmentIds().stream().sorted().toList();
     }
 }

@@ -12,7 +12,6 @@ import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.common.KeydirMemory;
-import io.stave.engine.common.ReadLatency;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.SimulatedDirectory;
@@ -58,7 +57,7 @@ class KeydirUpdaterTest {
     private final ReadContext store = new ReadContext(directory, hash, keydir, segments, epoch, clock, events, files);
     private final Snapshots snapshots = new Snapshots(
             store,
-            new ReadPath(store, new Counters(), new ReadLatency()),
+            new ReadPath(store, new Counters()),
             new Reclaimer(epoch, new BackgroundErrorHandler(), EngineSettings.INLINE),
             1 << 20,
             0);

@@ -8,13 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.MergePlan;
 import io.stave.SegmentStats;
 import io.stave.SegmentStats.State;
-import io.stave.engine.merge.ManualMergePicker.Candidate;
+import io.stave.engine.merge.MergePicker.Candidate;
+import io.stave.engine.merge.MergePicker.Tombstones;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Tests which segments a manual merge selects. */
-class ManualMergePickerTest {
+class ManualMergePlanTest {
 
     private static final int HEADER = 64;
 
@@ -35,13 +37,17 @@ class ManualMergePickerTest {
         long length = HEADER + live + dead + tombstones;
         return new Candidate(
                 new SegmentStats(id, id + ".seg", state, length, live, dead, 0, tombstones, damaged, min, max),
-                evaluated,
-                !evaluated,
+                evaluated ? Tombstones.NEEDED : Tombstones.DUE,
+                false,
                 null);
     }
 
     private static MergePlan plan(Candidate... segments) {
-        return ManualMergePicker.plan(List.of(segments), null);
+        return plan(List.of(segments), null);
+    }
+
+    private static MergePlan plan(List<Candidate> segments, @Nullable Set<Long> chosen) {
+        return MergePicker.manual(segments, chosen, Set.of());
     }
 
     @Test
@@ -80,15 +86,14 @@ class ManualMergePickerTest {
                 List.of(2L),
                 plan(segment(1, 100, 0, 0, 1, 4), segment(2, 100, 0, 30, 5, 9)).segmentIds());
         // The older segment has dead records, but they are newer than every tombstone.
-        MergePlan chosen =
-                ManualMergePicker.plan(List.of(segment(1, 0, 50, 0, 10, 14), segment(2, 100, 0, 30, 5, 9)), Set.of(2L));
+        MergePlan chosen = plan(List.of(segment(1, 0, 50, 0, 10, 14), segment(2, 100, 0, 30, 5, 9)), Set.of(2L));
         assertEquals(List.of(2L), chosen.segmentIds());
     }
 
     @Test
     void tombstonesStayIfOlderGarbageIsNotMerged() {
         List<Candidate> segments = List.of(segment(1, 0, 50, 0, 1, 4), segment(2, 100, 0, 30, 5, 9));
-        MergePlan plan = ManualMergePicker.plan(segments, Set.of(2L));
+        MergePlan plan = plan(segments, Set.of(2L));
         assertTrue(plan.isEmpty());
         assertEquals(2, plan.excluded().size());
     }
@@ -105,7 +110,7 @@ class ManualMergePickerTest {
         MergePlan plan = plan(damaged);
         assertTrue(plan.isEmpty());
         assertTrue(plan.excluded().get(0).reason().startsWith("damaged"));
-        assertTrue(ManualMergePicker.plan(List.of(damaged), Set.of(1L)).isEmpty());
+        assertTrue(plan(List.of(damaged), Set.of(1L)).isEmpty());
     }
 
     @Test
@@ -134,17 +139,17 @@ class ManualMergePickerTest {
     @Test
     void manualMergeSelectsOnlyTheRequestedSegments() {
         List<Candidate> segments = List.of(segment(1, 0, 50, 0, 1, 4), segment(2, 0, 50, 0, 5, 9));
-        MergePlan plan = ManualMergePicker.plan(segments, Set.of(2L));
+        MergePlan plan = plan(segments, Set.of(2L));
         assertEquals(List.of(2L), plan.segmentIds());
         assertEquals("not chosen", plan.excluded().get(0).reason());
-        assertTrue(ManualMergePicker.plan(segments, Set.of()).isEmpty());
+        assertTrue(plan(segments, Set.of()).isEmpty());
     }
 
     @Test
     void unknownSegmentIdIsRejected() {
         List<Candidate> segments = List.of(segment(1, 0, 50, 0, 1, 4));
         IllegalArgumentException e =
-                assertThrows(IllegalArgumentException.class, () -> ManualMergePicker.plan(segments, Set.of(1L, 77L)));
+                assertThrows(IllegalArgumentException.class, () -> plan(segments, Set.of(1L, 77L)));
         assertTrue(String.valueOf(e.getMessage()).contains("77"));
         assertFalse(String.valueOf(e.getMessage()).contains("[1"));
     }
