@@ -165,6 +165,7 @@ record Arguments(
         }
         List<Workload> named = list(names).stream().map(Workloads::named).toList();
         List<Workload> works = new ArrayList<>(Workloads.all());
+        works.add(Workloads.LONG_RUN);
         works.addAll(PhasedWorkload.ALL);
         works.removeIf(work -> named.stream().noneMatch(one -> one.name().equals(work.name())));
         return works;

@@ -26,7 +26,9 @@ public final class Bench {
             ./bench changes [TURNS [DIVISOR]] the change feed against etcd: five minutes; DIVISOR scales it down
             ./bench report [RUN.json [DOCS]]  the pages and charts from saved results, by default the published ones
             parts (options after a part's name apply only to it):
-              in-memory      loads, gets, overwrites and latency with 2 million keys: 30 minutes, 10 GB of disk
+              in-memory      loads, gets and overwrites with 2 million keys: 25 minutes, 10 GB of disk
+              long-run       overwrites at 100%, 80% and 50% of each store's maximum rate, with latency and disk use,
+                             in 40 intervals of --seconds=6: 15 minutes, 20 GB of disk
               scans          short scans and snapshots with a million keys: 7 minutes
               large-scans    the same with 100 million keys: 20 minutes, 20 GB of disk, 16 GB of memory
               beyond-memory  --works=cold-reads,cold-durable on 10 GB in a cgroup of --memory=2048 MiB:

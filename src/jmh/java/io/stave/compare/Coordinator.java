@@ -64,6 +64,15 @@ final class Coordinator {
         Map<String, String> allFacts =
                 new LinkedHashMap<>(continued ? before.facts() : before.factsWith(facts, arguments.scope()));
         Run run = new Run(allFacts, before.peersWith(peerFacts()), measurements);
+        for (Workload work : arguments.works()) {
+            if (!Workloads.all().contains(work)) {
+                // It belongs to another part than the one that the run's facts describe.
+                String heap = arguments.heap().isEmpty() ? "" : ", heap " + arguments.heap();
+                allFacts.put(
+                        work.name(),
+                        Run.origin(facts) + ", " + arguments.seconds() + " seconds per timed workload" + heap);
+            }
+        }
         Thread interrupted = new Thread(() -> Directories.deleteQuietly(scratch));
         Runtime.getRuntime().addShutdownHook(interrupted);
         try {
@@ -79,7 +88,7 @@ final class Coordinator {
             }
             for (long keys : arguments.keys()) {
                 for (int valueBytes : arguments.values()) {
-                    runPhased(keys, valueBytes, Run.origin(facts), run, output);
+                    runPhased(keys, valueBytes, run, output);
                 }
             }
         } finally {
@@ -89,8 +98,7 @@ final class Coordinator {
         return run;
     }
 
-    private void runPhased(long keys, int valueBytes, String origin, Run run, Path output)
-            throws IOException, InterruptedException {
+    private void runPhased(long keys, int valueBytes, Run run, Path output) throws IOException, InterruptedException {
         Path root = scratch.resolve("shared");
         SharedStores stores = new SharedStores(arguments, launcher, root, keys, valueBytes);
         SharedStores.Recorder recorder = measurement -> {
@@ -100,9 +108,6 @@ final class Coordinator {
         };
         for (Workload work : arguments.works()) {
             if (work instanceof PhasedWorkload phased) {
-                String heap = arguments.heap().isEmpty() ? "" : ", heap " + arguments.heap();
-                run.facts()
-                        .put(work.name(), origin + ", " + arguments.seconds() + " seconds per timed workload" + heap);
                 stores.run(phased, recorder, out);
             }
         }
@@ -150,8 +155,6 @@ final class Coordinator {
 
         /** Why there is no loaded store: empty if there is one, null before the load was attempted. */
         private String noStore;
-
-        private boolean overwritten;
 
         Chain(int round, Peer peer, long keys, int valueBytes) {
             this.round = round;
@@ -209,10 +212,12 @@ final class Coordinator {
             }
         }
 
-        /** Runs a workload that was not selected, only for the store that it leaves. */
-        private void prepare(String work) throws IOException, InterruptedException {
+        /** Runs the load although it was not selected, only for the store that it leaves. */
+        private void prepare() throws IOException, InterruptedException {
             Files.createDirectories(loaded);
-            noStore = problem(work, launcher.run(work, context(peer.ways().get(0), loaded)));
+            noStore = problem(
+                    Workloads.LOAD,
+                    launcher.run(Workloads.LOAD, context(peer.ways().get(0), loaded)));
         }
 
         private static String problem(String work, Launcher.Ended ended) {
@@ -227,13 +232,8 @@ final class Coordinator {
 
         private void measureLoaded(Workload work, WriteMethod way) throws IOException, InterruptedException {
             if (noStore == null) {
-                prepare(Workloads.LOAD);
+                prepare();
             }
-            if (noStore.isEmpty() && work.needs() == Workload.Needs.OVERWRITTEN && !overwritten) {
-                prepare(Workloads.OVERWRITE);
-            }
-            overwritten |=
-                    work.needs() == Workload.Needs.OVERWRITTEN || work.name().equals(Workloads.OVERWRITE);
             if (!noStore.isEmpty()) {
                 keep(work.name(), way, 0, Launcher.Ended.badly(Status.FAILED, noStore));
                 return;

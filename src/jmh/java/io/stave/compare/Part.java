@@ -12,6 +12,12 @@ import java.util.Map;
 /** A part of the published results, with its own data size and stores. Each can be run alone. */
 enum Part {
     IN_MEMORY(Published.OPTIONS),
+    LONG_RUN(Map.of(
+            "works", "long-run",
+            "peers", "stave,rocksdb-tuned,rocksdb-blob",
+            "value", "1000",
+            "rounds", "1",
+            "seconds", "6")),
     SCANS(Map.of("works", "scans", "peers", "stave,rocksdb-tuned,lmdb", "keys", "1M", "value", "50", "seconds", "3")),
     LARGE_SCANS(Map.of(
             "works",

@@ -34,14 +34,9 @@ final class Progress {
         if (Workloads.named(one.work()) instanceof PhasedWorkload work) {
             return what + String.format(Locale.ROOT, "  (%.1f s)", one.seconds()) + phases(work, figures);
         }
-        String figure;
-        if (figures.containsKey("openSeconds")) {
-            figure = String.format(Locale.ROOT, "%,12.3f s", figures.get("openSeconds"));
-        } else if (figures.containsKey(Results.RATE)) {
-            figure = String.format(Locale.ROOT, "%,12.0f /s", figures.get(Results.RATE));
-        } else {
-            figure = String.format(Locale.ROOT, "%,12.0f µs put p99", figures.get("putP99Micros"));
-        }
+        String figure = figures.containsKey("openSeconds")
+                ? String.format(Locale.ROOT, "%,12.3f s", figures.get("openSeconds"))
+                : String.format(Locale.ROOT, "%,12.0f /s", figures.get(Results.RATE));
         return what + figure + String.format(Locale.ROOT, "  (%.1f s)", one.seconds());
     }
 

@@ -12,7 +12,7 @@ final class Published {
 
     static final Map<String, String> OPTIONS = Map.of(
             "peers", "stave,rocksdb-tuned,chronicle-map,lmdb,limit",
-            "works", "load-recycled,durable-1,durable-64,load,get-1,ycsb-b,ycsb-a,overwrite,latency",
+            "works", "load-recycled,durable-1,durable-64,load,get-1,ycsb-b,ycsb-a,overwrite",
             "value", MAIN_VALUE_BYTES + ",100",
             "seconds", "2",
             "timeout", "300");

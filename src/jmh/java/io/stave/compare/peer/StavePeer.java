@@ -78,7 +78,7 @@ final class StavePeer extends NamedPeer {
     /** The limit matters only in workloads that merge. */
     @Override
     public Set<String> only() {
-        return paced ? Set.of("load", "overwrite", "latency") : Set.of();
+        return paced ? Set.of("load", "overwrite", "long-run") : Set.of();
     }
 
     @Override

@@ -61,9 +61,7 @@ final class Chart {
     private void section(Comparison comparison, List<Panel> panels) {
         text("section", MARGIN, bottom + 18, comparison.topic().title);
         text("note", MARGIN + PANEL_WIDTH, bottom + 18, comparison.size());
-        body.append(format(
-                "<rect class=\"rule\" x=\"%d\" y=\"%d\" width=\"%d\" height=\"1\"/>\n",
-                MARGIN, bottom + 30, 2 * PANEL_WIDTH));
+        body.append(rule(MARGIN, bottom + 30, 2 * PANEL_WIDTH, 1));
         bottom += SECTION_HEIGHT;
         int top = bottom;
         for (int i = 0; i < panels.size(); i++) {
@@ -74,8 +72,11 @@ final class Chart {
 
     private String svg(String footer) {
         text("note", MARGIN, bottom + 8, footer);
-        int width = 2 * (MARGIN + PANEL_WIDTH);
-        int height = bottom + FOOTER_HEIGHT;
+        return card(2 * (MARGIN + PANEL_WIDTH), bottom + FOOTER_HEIGHT, body);
+    }
+
+    /** Returns an SVG document with the given elements on its background. */
+    static String card(int width, int height, CharSequence body) {
         return format(
                 "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"%1$d\" height=\"%2$d\" viewBox=\"0 0 %1$d %2$d\">\n%3$s"
                         + "<rect class=\"card\" x=\"0.5\" y=\"0.5\" width=\"%4$d\" height=\"%5$d\" rx=\"6\"/>\n%6$s</svg>\n",
@@ -111,11 +112,19 @@ final class Chart {
     }
 
     private void text(String style, int x, int y, String text) {
-        String escaped = text.replace("&", "&amp;").replace("<", "&lt;");
-        body.append(format("<text class=\"%s\" x=\"%d\" y=\"%d\">%s</text>\n", style, x, y, escaped));
+        body.append(label(style, x, y, text));
     }
 
-    private static String format(String format, Object... arguments) {
+    static String label(String style, int x, int y, String text) {
+        String escaped = text.replace("&", "&amp;").replace("<", "&lt;");
+        return format("<text class=\"%s\" x=\"%d\" y=\"%d\">%s</text>\n", style, x, y, escaped);
+    }
+
+    static String rule(int x, int y, int width, int height) {
+        return format("<rect class=\"rule\" x=\"%d\" y=\"%d\" width=\"%d\" height=\"%d\"/>\n", x, y, width, height);
+    }
+
+    static String format(String format, Object... arguments) {
         return String.format(Locale.ROOT, format, arguments);
     }
 }

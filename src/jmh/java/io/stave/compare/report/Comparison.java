@@ -12,6 +12,7 @@ import io.stave.compare.result.Measurement.Cell;
 import io.stave.compare.result.Measurement.Status;
 import io.stave.compare.result.Run;
 import io.stave.compare.result.Spread;
+import io.stave.compare.work.LongRunWorkload;
 import io.stave.compare.work.PhasedWorkload;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -19,13 +20,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** The results of all stores for one topic, data size and memory limit, which is 0 if there is none. */
 record Comparison(Run run, Cells cells, Topic topic, long keys, int valueBytes, long memoryBytes) {
     /** The sections of the report, in order. */
     enum Topic {
         IN_MEMORY("In memory"),
+        LONG_RUN("Sustained overwrites"),
         BEYOND_MEMORY("More data than memory"),
         SCANS("Short scans and snapshots");
 
@@ -40,12 +41,9 @@ record Comparison(Run run, Cells cells, Topic topic, long keys, int valueBytes, 
                     .filter(work -> work.name().equals(one.work()))
                     .map(work -> work.beyondMemory() ? BEYOND_MEMORY : SCANS)
                     .findFirst()
-                    .orElse(IN_MEMORY);
+                    .orElse(one.work().equals(LongRunWorkload.NAME) ? LONG_RUN : IN_MEMORY);
         }
     }
-
-    /** At a fixed rate, a median latency of hundreds of intervals is time spent in a backlog. */
-    private static final double BACKLOG_MICROS = 10_000;
 
     /** Splits a run into comparisons, by topic. The first of a topic has the most measurements. */
     static List<Comparison> of(Run run) {
@@ -114,30 +112,16 @@ record Comparison(Run run, Cells cells, Topic topic, long keys, int valueBytes, 
         if (ours == null || theirs == null || peer.equals(Peers.STAVE) || metric.kind() == Metric.Kind.CONTEXT) {
             return Optional.empty();
         }
-        if (fellBehind(metric, peer) || fellBehind(metric, Peers.STAVE)) {
-            return Optional.empty();
-        }
         return Optional.of(metric.unit().advantage(ours.median(), theirs.median()))
                 .filter(ratio -> ratio > 0 && Double.isFinite(ratio));
     }
 
-    /** Whether this is a latency at a fixed rate that the store did not sustain, and so depends on the run's length. */
-    private boolean fellBehind(Metric metric, String peer) {
-        return metric.work().name().startsWith("latency")
-                && metric.unit() == Unit.MICROS
-                && Stream.of("putP50Micros", "getP50Micros")
-                        .flatMap(figure -> cells.spread(cell(metric), row(metric, peer), figure).stream())
-                        .anyMatch(spread -> spread.median() > BACKLOG_MICROS);
-    }
-
-    /** Whether another store's median is better than Stave's by more than a factor, or only it sustains the rate. */
+    /** Whether another store's median is better than Stave's by more than a factor. */
     boolean loses(Metric metric, String peer, double factor) {
         if (peer.equals(LimitPeer.NAME) || peer.startsWith(Peers.STAVE)) {
             return false;
         }
-        return fellBehind(metric, Peers.STAVE)
-                ? results(metric).containsKey(peer) && !fellBehind(metric, peer)
-                : advantage(metric, peer).filter(ratio -> ratio * factor < 1).isPresent();
+        return advantage(metric, peer).filter(ratio -> ratio * factor < 1).isPresent();
     }
 
     /** A table with one column per store, without empty rows and columns; empty if there are no results. */
@@ -172,9 +156,6 @@ record Comparison(Run run, Cells cells, Topic topic, long keys, int valueBytes, 
             boolean failed = cells.any(cell(metric), row(metric, peer), Status.FAILED)
                     || cells.any(cell(metric), row(metric, peer), Status.TIMEOUT);
             return failed ? "failed" : "";
-        }
-        if (fellBehind(metric, peer)) {
-            return "rate not sustained";
         }
         String text = metric.unit().text(spread)
                 + advantage(metric, peer).map(ratio -> ", " + Text.times(ratio)).orElse("");

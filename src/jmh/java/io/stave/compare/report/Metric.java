@@ -1,6 +1,7 @@
 package io.stave.compare.report;
 
 import io.stave.compare.peer.WriteMethod;
+import io.stave.compare.work.LongRunWorkload;
 import io.stave.compare.work.Phase;
 import io.stave.compare.work.PhasedWorkload;
 import io.stave.compare.work.Results;
@@ -37,7 +38,7 @@ record Metric(Workload work, String subject, WriteMethod way, String figure, Str
 
     /** The order of the tables, by prefix of the workload's name. */
     private static final List<String> GROUPS =
-            List.of("load", "overwrite", "get", "miss", "range", "ycsb", "durable", "latency", "reopen");
+            List.of("load", "overwrite", "get", "miss", "range", "ycsb", "durable", "reopen");
 
     static final List<Metric> ALL = all();
 
@@ -53,6 +54,10 @@ record Metric(Workload work, String subject, WriteMethod way, String figure, Str
                 }
             }
         }
+        Metric maximum = longRun(Results.RATE);
+        all.add(maximum);
+        all.add(maximum.with("diskPeakBytes", "peak disk use", Unit.BYTES, Kind.HEADLINE));
+        LongRunWorkload.STAGES.stream().skip(1).forEach(stage -> all.addAll(latencies(stage)));
         for (PhasedWorkload work : PhasedWorkload.ALL) {
             work.phases().forEach(phase -> all.addAll(of(work, phase)));
             if (!work.beyondMemory()) {
@@ -81,7 +86,6 @@ record Metric(Workload work, String subject, WriteMethod way, String figure, Str
                         rate,
                         base.with("putP50Micros", "median", Unit.MICROS, Kind.DETAIL),
                         base.with("putP99Micros", "p99", Unit.MICROS, Kind.DETAIL));
-            case "latency" -> latencies(base);
             case "reopen" ->
                 List.of(
                         base.with("openSeconds", "", Unit.SECONDS, Kind.DETAIL),
@@ -109,16 +113,23 @@ record Metric(Workload work, String subject, WriteMethod way, String figure, Str
         return all;
     }
 
-    private static List<Metric> latencies(Metric base) {
+    private static List<Metric> latencies(LongRunWorkload.Stage stage) {
+        String subject = "At " + stage.percent() + "% of its own maximum";
+        Metric base = new Metric(Workloads.LONG_RUN, subject, WriteMethod.PUT, "", "", Unit.MICROS, Kind.DETAIL);
         List<Metric> all = new ArrayList<>();
         for (String operation : List.of("put", "get")) {
-            all.add(base.with(operation + "P50Micros", operation + " median", Unit.MICROS, Kind.DETAIL));
-            all.add(base.with(operation + "P99Micros", operation + " p99", Unit.MICROS, Kind.HEADLINE));
-            all.add(base.with(operation + "P999Micros", operation + " p99.9", Unit.MICROS, Kind.DETAIL));
-            all.add(base.with(operation + "MaxMicros", operation + " maximum", Unit.MICROS, Kind.DETAIL));
+            String prefix = stage.figure(operation);
+            all.add(base.with(prefix + "P50Micros", operation + " median", Unit.MICROS, Kind.DETAIL));
+            all.add(base.with(prefix + "P99Micros", operation + " p99", Unit.MICROS, Kind.HEADLINE));
+            all.add(base.with(prefix + "P999Micros", operation + " p99.9", Unit.MICROS, Kind.DETAIL));
+            all.add(base.with(prefix + "MaxMicros", operation + " maximum", Unit.MICROS, Kind.DETAIL));
         }
-        all.add(base.with("mergingShare", "time with a merge running", Unit.SHARE, Kind.CONTEXT));
         return all;
+    }
+
+    /** Selects a result of the long run. The title and unit are those of its maximum rate. */
+    static Metric longRun(String figure) {
+        return new Metric(Workloads.LONG_RUN, "Maximum rate", WriteMethod.PUT, figure, "", Unit.RATE, Kind.HEADLINE);
     }
 
     /** The metric of a workload with single puts. */

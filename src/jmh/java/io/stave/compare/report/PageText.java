@@ -3,6 +3,7 @@ package io.stave.compare.report;
 import io.stave.compare.result.Measurement;
 import io.stave.compare.result.Measurement.Status;
 import io.stave.compare.result.Run;
+import io.stave.compare.work.LongRunWorkload;
 import io.stave.compare.work.Phase;
 import io.stave.compare.work.Results;
 import java.util.ArrayList;
@@ -16,7 +17,7 @@ final class PageText {
     private static final String ROCKSDB = "rocksdb-tuned";
 
     private static final List<String> METHOD = List.of(
-            "Gets, YCSB, overwrites and latency use the loaded store, in that order. Each workload runs in a new JVM, after all earlier writes have been synced. Each round starts with another"
+            "Gets, YCSB and overwrites use the loaded store, in that order. Each workload runs in a new JVM, after all earlier writes have been synced. Each round starts with another"
                     + " store and reverses the direction, because one store's memory use affects the next.",
             "All stores get the same 16-byte keys and incompressible values. Every timed get is checked for length and"
                     + " key. At the end, 2,000 values are compared byte by byte and 2,000 absent keys are looked up.",
@@ -50,11 +51,11 @@ final class PageText {
             Map.entry("ycsb", "**YCSB.** The core workloads with Zipfian keys; updates are single puts."),
             Map.entry("durable", "**Durable put.** Each thread puts new keys into a store that starts empty."),
             Map.entry(
-                    "latency",
-                    "**Latency.** After the overwrites, one thread puts and one gets random keys, each every 25 µs, for"
-                            + " seven times the duration of a timed workload, after a warm-up of four times. Latency counts from when an operation was"
-                            + " due, so it has no coordinated omission. It includes waking the thread, which dominates the"
-                            + " median. A store whose median exceeds 10 ms has a backlog: it did not sustain the rate."),
+                    "long-run",
+                    "**Sustained overwrites.** After a load, the run has 24 intervals at the maximum rate and 8 at each"
+                            + " share, each as long as a timed workload. The maximum is the mean rate of intervals 13 to"
+                            + " 24. A paced call's latency includes waking its thread, which dominates the median. A"
+                            + " store that falls behind has to catch up, so latency has no coordinated omission."),
             Map.entry(
                     "reopen",
                     "**Open.** The time from the call to the first value, with classes and native libraries loaded."
@@ -104,7 +105,7 @@ final class PageText {
             return paragraph("Skipped: " + all.get(0).reason() + ".");
         }
         String originOfRun = Run.origin(comparison.run().facts());
-        // A phased workload has its own fact, which starts with its commit and CPU.
+        // The workloads of the other parts each have their own fact, which starts with the commit and CPU.
         List<String> commits = all.stream()
                 .flatMap(one -> Stream.ofNullable(comparison.run().facts().get(one.work())))
                 .map(fact -> fact.split(",")[0])
@@ -122,6 +123,16 @@ final class PageText {
 
     static String image(String path) {
         return "![Bar charts of loads, overwrites, gets and durable puts per second](" + path + ")\n\n";
+    }
+
+    static String longRun(String chart) {
+        return paragraph("One thread overwrites random keys without fsync, while another gets "
+                        + Text.count(LongRunWorkload.GETS_PER_SECOND) + " random keys per second. The writer first runs"
+                        + " as fast as the store allows, and then at 80% and 50% of the rate that this store"
+                        + " sustained, so a faster store also carries a higher load. At those shares, latency counts"
+                        + " from when a call was due, and a stall counts against every call that it delays. At the"
+                        + " maximum rate, a stall delays only one call, so it shows in the rate rather than the p99.")
+                + "![Line charts of put rate, put p99 and disk use over time](" + chart + ")\n\n";
     }
 
     static String chartFooter(Run run) {
@@ -187,9 +198,7 @@ final class PageText {
                         ? paragraph("No store beats Stave by 10% or more in the in-memory workloads.")
                         : paragraph("Other stores beat Stave by 10% or more in these in-memory workloads:")
                                 + list(points))
-                + (otherTopics
-                        ? paragraph("For scans, and with more data than memory, see the bold results above.")
-                        : "")
+                + (otherTopics ? paragraph("For the other workloads, see the bold results above.") : "")
                 + paragraph(
                         "Chronicle Map overwrites in place, must be sized in advance, and neither fsyncs nor verifies"
                                 + " a checksum on a get. Stave appends, and merges (compacts) the garbage later, which costs disk"
@@ -213,8 +222,8 @@ final class PageText {
                 ## Measuring it again
 
                 ```
-                ./bench publish                    # this page, RESULTS.md and the README's chart: 90 minutes, 64 GB of disk
-                ./bench publish beyond-memory      # one part, which needs root for its cgroup; also scans and large-scans
+                ./bench publish                    # this page, RESULTS.md and the README's chart: 100 minutes, 64 GB of disk
+                ./bench publish beyond-memory      # one part, which needs root for its cgroup; also long-run, scans and large-scans
                 ./bench publish --works=overwrite  # repeat some workloads and keep the other results
                 ./bench report                     # write the pages again from performance/results.json
                 ./bench                            # list the other commands, for more stores, workloads and sizes

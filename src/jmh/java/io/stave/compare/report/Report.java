@@ -20,7 +20,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Writes the summary page of a run, a page with the other results, the chart, and the README's section on performance.
+ * Writes the summary page of a run, a page with the other results, the charts, and the README's section on performance.
  * Each result is in exactly one table.
  */
 public final class Report {
@@ -32,6 +32,7 @@ public final class Report {
 
     private static final String RESULTS = "performance/RESULTS.md";
     private static final String CHART = "performance/overview.svg";
+    private static final String TIME_CHART = "performance/long-run.svg";
     private static final Pattern README_SECTION = Pattern.compile("(?ms)(?<=^## Performance\n\n).*?(?=^## )");
     private static final int MAX_REASON_LENGTH = 220;
 
@@ -74,7 +75,12 @@ public final class Report {
     /** Replaces the report in a documentation directory, and updates the README next to it if there is one. */
     public void write(Path docs) throws IOException {
         String chart = Chart.draw(featured, PANELS, PageText.chartFooter(run));
-        String summary = summary(!chart.isEmpty());
+        String timeChart = featured.stream()
+                .filter(one -> one.topic() == Comparison.Topic.LONG_RUN)
+                .findFirst()
+                .map(TimeChart::draw)
+                .orElse("");
+        String summary = summary(!chart.isEmpty(), !timeChart.isEmpty());
         String details = details();
         Path directory = Files.createDirectories(docs.resolve(DATA).getParent());
         run.write(docs.resolve(DATA));
@@ -85,6 +91,9 @@ public final class Report {
         }
         Files.writeString(docs.resolve(PAGE), summary.strip() + "\n");
         Files.writeString(docs.resolve(RESULTS), details.strip() + "\n");
+        if (!timeChart.isEmpty()) {
+            Files.writeString(docs.resolve(TIME_CHART), timeChart);
+        }
         if (!chart.isEmpty()) {
             Files.writeString(docs.resolve(CHART), chart);
             updateReadme(docs.toAbsolutePath().normalize());
@@ -102,19 +111,19 @@ public final class Report {
         }
     }
 
-    private String summary(boolean hasChart) {
+    private String summary(boolean hasChart, boolean hasTimeChart) {
         return PageText.introduction(run)
                 + (hasChart ? PageText.image(CHART) : "")
                 + PageText.legend()
                 + PageText.links()
-                + sections()
+                + sections(hasTimeChart)
                 + PageText.losses(
                         losses(), featured.stream().anyMatch(one -> one.topic() != Comparison.Topic.IN_MEMORY))
                 + PageText.limits()
                 + PageText.commands();
     }
 
-    private String sections() {
+    private String sections(boolean hasTimeChart) {
         List<Metric> headlines = Metric.ALL.stream()
                 .filter(metric -> metric.kind() == Kind.HEADLINE)
                 .toList();
@@ -124,6 +133,9 @@ public final class Report {
             if (comparison.topic() != topic) {
                 topic = comparison.topic();
                 text.append("## ").append(topic.title).append("\n\n");
+                if (topic == Comparison.Topic.LONG_RUN && hasTimeChart) {
+                    text.append(PageText.longRun(TIME_CHART));
+                }
             }
             text.append(PageText.caption(comparison)).append(comparison.table(headlines));
         }

@@ -12,6 +12,7 @@ public final class Disk implements AutoCloseable {
     private final Path directory;
     private final Thread sampler;
     private volatile boolean closed;
+    private volatile long latest;
     private volatile long peak;
 
     private Disk(Path directory) {
@@ -44,13 +45,18 @@ public final class Disk implements AutoCloseable {
     private void sample() {
         try {
             while (!closed) {
-                peak = Math.max(peak, bytes(directory));
+                latest = bytes(directory);
+                peak = Math.max(peak, latest);
                 TimeUnit.MILLISECONDS.sleep(PERIOD_MILLIS);
             }
         } catch (IOException | InterruptedException e) {
             // Stop sampling; the samples so far remain valid.
             closed = true;
         }
+    }
+
+    long latest() {
+        return latest;
     }
 
     long peak() throws IOException, InterruptedException {

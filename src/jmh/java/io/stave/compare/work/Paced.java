@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
 
-/** Runs operations on random keys at a fixed rate. Used by one thread at a time. */
+/** Runs operations on random keys at a fixed or the maximum rate. Used by one thread at a time. */
 final class Paced {
     private static final long MAX_LATENCY_NANOS = TimeUnit.HOURS.toNanos(1);
     private static final long FIRST_REVISION = 1L << 45;
@@ -56,12 +56,13 @@ final class Paced {
     /**
      * Runs evenly spaced operations and returns their latencies in nanoseconds. A latency counts from when the
      * operation was due, so a stall also counts against the operations that queue up behind it.
+     *
+     * @param start when the first operation is due, by {@link System#nanoTime()}
      */
-    Histogram run(double perSecond, double seconds) throws Exception {
+    Histogram run(long start, double perSecond, double seconds) throws Exception {
         Histogram latencies = new Histogram(MAX_LATENCY_NANOS, 3);
         long total = (long) (perSecond * seconds);
         double period = 1e9 / perSecond;
-        long start = System.nanoTime();
         for (long i = 0; i < total; i++) {
             long due = start + (long) (i * period);
             // Spinning would be more punctual, but would take a CPU away from the merges.
@@ -70,6 +71,19 @@ final class Paced {
             }
             operation.on(random.nextLong(count));
             latencies.recordValue(System.nanoTime() - due);
+        }
+        return latencies;
+    }
+
+    /** Runs operations back to back and returns their latencies in nanoseconds. */
+    Histogram saturate(double seconds) throws Exception {
+        Histogram latencies = new Histogram(MAX_LATENCY_NANOS, 3);
+        long due = System.nanoTime();
+        for (long start = due; due - start < seconds * 1e9; ) {
+            operation.on(random.nextLong(count));
+            long now = System.nanoTime();
+            latencies.recordValue(now - due);
+            due = now;
         }
         return latencies;
     }

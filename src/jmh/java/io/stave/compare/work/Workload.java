@@ -13,7 +13,7 @@ public interface Workload {
         EMPTY,
         /** The store left by {@code load} or the previous workload. It is kept and must retain all keys. */
         LOADED,
-        /** The loaded store after {@code overwrite}, with as much garbage as its merges tolerate. */
+        /** The loaded store after overwrites, with as much garbage as its merges tolerate. */
         OVERWRITTEN
     }
 

@@ -13,8 +13,11 @@ public final class Workloads {
     /** A load that does not depend on how fast a hypervisor provides memory. */
     public static final String LOAD_RECYCLED = "load-recycled";
 
-    /** The workload that brings the loaded store into a steady state. */
+    /** The workload that overwrites the loaded store twice. */
     public static final String OVERWRITE = "overwrite";
+
+    /** Takes minutes per store, so it runs only if it is named. */
+    public static final Workload LONG_RUN = new LongRunWorkload();
 
     private static final List<Workload> ALL = all0();
 
@@ -48,7 +51,6 @@ public final class Workloads {
             works.add(new YcsbWorkload(letter));
         }
         works.add(new OverwriteWorkload());
-        works.add(new LatencyWorkload());
         works.add(new ReopenWorkload(ReopenWorkload.After.KILL));
         return List.copyOf(works);
     }
@@ -60,7 +62,10 @@ public final class Workloads {
 
     /** {@return the workload with that name, including phased and auxiliary ones} */
     public static Workload named(String name) {
-        return Stream.of(ALL, PhasedWorkload.ALL, List.of(new KilledWorkload(), FillWorkload.FILL, FillWorkload.AGE))
+        return Stream.of(
+                        ALL,
+                        PhasedWorkload.ALL,
+                        List.of(LONG_RUN, new KilledWorkload(), FillWorkload.FILL, FillWorkload.AGE))
                 .<Workload>flatMap(List::stream)
                 .filter(work -> work.name().equals(name))
                 .findFirst()

@@ -9,9 +9,11 @@ import io.stave.compare.result.Measurement;
 import io.stave.compare.result.Measurement.Status;
 import io.stave.compare.result.Run;
 import io.stave.compare.result.Spread;
+import io.stave.compare.work.LongRunWorkload;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -70,22 +72,37 @@ class ReportTest {
 
     @Test
     void lowerLatencyIsBetter() throws IOException {
-        String page = page(List.of(latency("stave", 500), latency("lmdb", 2_000)), "PROCESS_CRASH");
-        assertTrue(page.contains("put p99 | 500 µs | 2.00 ms, 4.0× |"), page);
+        String page = page(List.of(longRun("stave", 500), longRun("lmdb", 2_000)), "PROCESS_CRASH");
+        assertTrue(page.contains("At 80% of its own maximum: put p99 | 500 µs | 2.00 ms, 4.0× |"), page);
     }
 
     @Test
-    void backlogIsNotReportedAsALatency() throws IOException {
-        String page = page(List.of(median("stave", 50), median("lmdb", 2e6)), "PROCESS_CRASH");
-        assertTrue(page.contains("get median | 50.0 µs | rate not sustained |"), page);
-        page = page(List.of(median("stave", 2e6), median("lmdb", 50)), "PROCESS_CRASH");
-        assertTrue(page.contains("get median | rate not sustained | **50.0 µs** |"), page);
+    void longRunIsChartedWithALinePerStoreAndPanel() throws IOException {
+        String page = page(List.of(longRun("stave", 500), longRun("lmdb", 2e6)), "PROCESS_CRASH");
+        assertTrue(page.matches("(?s).*## Sustained overwrites.*performance/long-run.svg.*Maximum rate.*"), page);
+        String chart = Files.readString(root.resolve("docs/performance/long-run.svg"));
+        assertEquals(
+                2 * 3,
+                chart.lines()
+                        .filter(line -> line.matches(".*points=.(\\S+ ){39}\\S+"))
+                        .count(),
+                chart);
+        for (String label : List.of("Stave", "lmdb", "120 s", "100 k/s", "100 µs", "10 s", "3 GiB")) {
+            assertTrue(chart.contains(">" + label + "<"), label + " is missing from " + chart);
+        }
+    }
+
+    @Test
+    void failedLongRunHasNoChart() throws IOException {
+        Measurement failed =
+                new Measurement(0, "long-run", "stave", "PUT", 1_000, 1024, Status.FAILED, "broke", 1, Map.of());
+        assertFalse(page(List.of(failed), "PROCESS_CRASH").contains("long-run.svg"));
     }
 
     @Test
     void lossesOutsideTheSummaryTableAreListed() throws IOException {
         String page = page(List.of(median("stave", 100), median("lmdb", 50)), "PROCESS_CRASH");
-        assertTrue(page.contains("gets/s* (get median)."), page);
+        assertTrue(page.contains("1 thread* (median)."), page);
     }
 
     @Test
@@ -157,12 +174,18 @@ class ReportTest {
 
     private static Measurement median(String peer, double micros) {
         return new Measurement(
-                0, "latency", peer, "PUT", 1_000, 1024, Status.OK, "", 1, Map.of("getP50Micros", micros));
+                0, "durable-1", peer, "PUT", 1_000, 1024, Status.OK, "", 1, Map.of("putP50Micros", micros));
     }
 
-    private static Measurement latency(String peer, double micros) {
-        return new Measurement(
-                0, "latency", peer, "PUT", 1_000, 1024, Status.OK, "", 1, Map.of("putP99Micros", micros));
+    private static Measurement longRun(String peer, double micros) {
+        Map<String, Double> figures =
+                new HashMap<>(Map.of("opsPerSecond", 9e4, "intervalSeconds", 3.0, "at80.putP99Micros", micros));
+        for (int i = 0; i < 40; i++) {
+            figures.put(LongRunWorkload.figure(i, "opsPerSecond"), 9e4);
+            figures.put(LongRunWorkload.figure(i, "putP99Micros"), micros);
+            figures.put(LongRunWorkload.figure(i, "diskBytes"), 3e9);
+        }
+        return new Measurement(0, "long-run", peer, "PUT", 1_000, 1024, Status.OK, "", 1, figures);
     }
 
     private static Measurement cold(String peer, double rate) {
