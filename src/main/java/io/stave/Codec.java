@@ -2,6 +2,7 @@ package io.stave;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
@@ -41,6 +42,13 @@ public interface Codec<T> {
 
     /** UUIDs as 16 bytes, ordered like their string representation. */
     Codec<java.util.UUID> UUID = Codecs.UUID;
+
+    /**
+     * Instants as 12 bytes in chronological order: the epoch second like {@link #LONG}, then the nanosecond.
+     *
+     * @since 0.6
+     */
+    Codec<Instant> INSTANT = Codecs.INSTANT;
 
     /** Byte arrays, passed through without copying. Arrays compare by identity, so they make poor map keys. */
     Codec<byte[]> BYTES = Codecs.BYTES;
@@ -91,6 +99,47 @@ public interface Codec<T> {
                 }
             }
         };
+    }
+
+    /**
+     * Creates a codec that stores one type as another, such as a wrapper as its only field.
+     *
+     * <pre>{@code
+     * record UserId(long value) {}
+     *
+     * Codec<UserId> ids = Codec.mapped(UserId::new, UserId::value, Codec.LONG);
+     * }</pre>
+     *
+     * <p>The bytes, and so the order, are exactly those of {@code codec}, also as a component of a tuple. A mapped
+     * tuple is still a tuple.
+     *
+     * @param wrap creates an object from what is stored
+     * @param unwrap returns what is stored for an object
+     * @param codec the codec of what is stored
+     * @param <T> the type to encode
+     * @param <S> the type that is stored
+     * @return the codec
+     * @since 0.6
+     */
+    static <T, S> Codec<T> mapped(Function<S, T> wrap, Function<T, S> unwrap, Codec<S> codec) {
+        return Codecs.mapped(
+                Objects.requireNonNull(wrap, "wrap"),
+                Objects.requireNonNull(unwrap, "unwrap"),
+                Objects.requireNonNull(codec, "codec"));
+    }
+
+    /**
+     * Returns a codec that stores the constants of an enum as their names, like {@link #STRING}. Constants can be added
+     * and reordered later, but not renamed, and they sort alphabetically. For another order, give each a number and use
+     * {@link #mapped}.
+     *
+     * @param type the enum
+     * @param <E> the type of the enum
+     * @return the codec, which is interchangeable with any other that this method returns for the same enum
+     * @since 0.6
+     */
+    static <E extends Enum<E>> Codec<E> enumByName(Class<E> type) {
+        return new Codecs.EnumName<>(Objects.requireNonNull(type, "type"));
     }
 
     /**

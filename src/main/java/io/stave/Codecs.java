@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
+import java.time.Instant;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -38,6 +39,13 @@ final class Codecs {
             (bytes, value) -> bytes.putLong(value.getMostSignificantBits()).putLong(value.getLeastSignificantBits()),
             bytes -> new java.util.UUID(bytes.getLong(), bytes.getLong()));
 
+    static final Codec<Instant> INSTANT = new Fixed<>(
+            "an instant",
+            Long.BYTES + Integer.BYTES,
+            (bytes, value) ->
+                    bytes.putLong(value.getEpochSecond() ^ Long.MIN_VALUE).putInt(value.getNano()),
+            bytes -> instant(bytes.getLong() ^ Long.MIN_VALUE, bytes.getInt()));
+
     static final Codec<byte[]> BYTES = new Codec<>() {
         @Override
         public byte[] encode(byte[] value) {
@@ -58,6 +66,35 @@ final class Codecs {
      */
     static <T> Codec<T> withoutNull(Codec<T> codec) {
         return new WithoutNull<>(codec);
+    }
+
+    /** Keeps the kind of the codec, which determines how a tuple stores it. */
+    static <T, S> Codec<T> mapped(Function<S, T> wrap, Function<T, S> unwrap, Codec<S> codec) {
+        Function<S, T> from = stored -> Objects.requireNonNull(wrap.apply(stored), "the wrap function returned null");
+        Function<T, S> to = value -> Objects.requireNonNull(
+                unwrap.apply(Objects.requireNonNull(value)), "the unwrap function returned null");
+        if (codec instanceof Fixed<S> fixed) {
+            return new Fixed<>(
+                    fixed.what,
+                    fixed.length,
+                    (bytes, value) -> fixed.put.accept(bytes, to.apply(value)),
+                    fixed.get.andThen(from));
+        }
+        if (codec instanceof TupleCodec<S> tuple) {
+            return tuple.mapped(from, to);
+        }
+        return Codec.of(value -> codec.encode(to.apply(value)), bytes -> from.apply(codec.decode(bytes)));
+    }
+
+    private static Instant instant(long second, int nano) {
+        if (second < Instant.MIN.getEpochSecond()
+                || second > Instant.MAX.getEpochSecond()
+                || nano < 0
+                || nano > Instant.MAX.getNano()) {
+            throw new IllegalArgumentException("second " + second + " and nanosecond " + nano
+                    + " are not an instant; was it written with another codec?");
+        }
+        return Instant.ofEpochSecond(second, nano);
     }
 
     /**
@@ -93,6 +130,19 @@ final class Codecs {
                         "these " + bytes.length + " bytes are not valid UTF-8; were they written with another codec?",
                         e);
             }
+        }
+    }
+
+    /** The codec of {@link Codec#enumByName}. */
+    record EnumName<E extends Enum<E>>(Class<E> type) implements Codec<E> {
+        @Override
+        public byte[] encode(E value) {
+            return STRING.encode(value.name());
+        }
+
+        @Override
+        public E decode(byte[] bytes) {
+            return Enum.valueOf(type, STRING.decode(bytes));
         }
     }
 

@@ -58,37 +58,53 @@ final class DecodingReader<K, V> implements TypedReader<K, V> {
     @Override
     public TypedRange<K, V> range(@Nullable K from, @Nullable K to) {
         return new TypedRange<>(
-                this, space.range(from == null ? null : keys.encode(from), to == null ? null : keys.encode(to)));
+                this,
+                KeyInterval.between(from == null ? null : keys.encode(from), to == null ? null : keys.encode(to)));
     }
 
     @Override
     public TypedRange<K, V> prefix(K prefix) {
-        return new TypedRange<>(this, space.prefix(keys.encode(prefix)));
+        return new TypedRange<>(this, KeyInterval.ofPrefix(keys.encode(prefix), List.of()));
     }
 
     @Override
     public <P> TypedRange<K, V> prefix(P prefix, Codec<P> codec) {
-        ByteArrayOutputStream bytes = startPrefix(List.of(codec));
-        append(bytes, codec, prefix);
-        return new TypedRange<>(this, space.prefix(bytes.toByteArray()));
+        return new TypedRange<>(this, KeyInterval.ofPrefix(encodePrefix(prefix, codec), List.of(codec)));
     }
 
     @Override
     public <A, B> TypedRange<K, V> prefix(A first, Codec<A> firstCodec, B second, Codec<B> secondCodec) {
-        if (tuple == null) {
-            throw new IllegalArgumentException("a prefix of two components needs a key codec from Codec.tuple");
-        }
-        ByteArrayOutputStream bytes = startPrefix(List.of(firstCodec, secondCodec));
-        append(bytes, firstCodec, first);
-        append(bytes, secondCodec, second);
-        return new TypedRange<>(this, space.prefix(bytes.toByteArray()));
+        byte[] prefix = encodePrefix(first, firstCodec, second, secondCodec);
+        return new TypedRange<>(this, KeyInterval.ofPrefix(prefix, List.of(firstCodec, secondCodec)));
     }
 
-    private ByteArrayOutputStream startPrefix(List<Codec<?>> codecs) {
+    <P> byte[] encodePrefix(P prefix, Codec<P> codec) {
         if (tuple != null) {
-            tuple.checkPrefix(codecs);
+            tuple.checkPrefix(List.of(codec));
         }
-        return new ByteArrayOutputStream();
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        append(bytes, codec, prefix);
+        return bytes.toByteArray();
+    }
+
+    <A, B> byte[] encodePrefix(A first, Codec<A> firstCodec, B second, Codec<B> secondCodec) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        tuple("a prefix of two components").checkPrefix(List.of(firstCodec, secondCodec));
+        append(bytes, firstCodec, first);
+        append(bytes, secondCodec, second);
+        return bytes.toByteArray();
+    }
+
+    /** Returns the key codec, or throws if it is not the tuple that {@code feature} needs. */
+    TupleCodec<K> tuple(String feature) {
+        if (tuple == null) {
+            throw new IllegalArgumentException(feature + " needs a key codec from Codec.tuple");
+        }
+        return tuple;
+    }
+
+    KeySpaceReader space() {
+        return space;
     }
 
     private <C> void append(ByteArrayOutputStream prefix, Codec<C> codec, C component) {

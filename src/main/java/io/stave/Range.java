@@ -1,6 +1,8 @@
 package io.stave;
 
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Spliterator;
 import java.util.Spliterators;
@@ -11,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The keys between two bounds, in unsigned lexicographic order: a key sorts before all keys that it is a prefix of.
  * Obtained from {@link StaveReader#range} or {@link StaveReader#prefix} for a store, and from {@link Snapshot#range} or
- * {@link Snapshot#prefix} for a snapshot.
+ * {@link Snapshot#prefix} for a snapshot. A {@link Transaction} has both methods too.
  *
  * <pre>{@code
  * try (Range.Cursor<Entry> users = store.prefix("user/".getBytes(UTF_8)).entries()) {
@@ -33,9 +35,9 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Consistency.</b> A scan of a snapshot returns exactly the snapshot's contents. A scan of a store is weakly
  * consistent and reads each key when the cursor reaches it: a key that exists throughout the scan is returned, one that
  * is put or deleted concurrently may or may not be, and no key is returned twice. A concurrent batch may be seen in
- * part.
+ * part. A scan in a transaction is serializable.
  *
- * <p>A range is immutable and thread-safe, and does no I/O itself.
+ * <p>A range is immutable and thread-safe, and does no I/O until it is read.
  *
  * <p>This interface is not meant to be implemented outside the library; future releases may add methods.
  *
@@ -68,6 +70,37 @@ public interface Range {
      * @return a cursor positioned before the first entry, which the caller must close
      */
     Cursor<Entry> entries();
+
+    /**
+     * {@return the first entry in this range's order, or null if the range is empty}
+     *
+     * @since 0.6
+     */
+    default @Nullable Entry first() {
+        List<Entry> first = first(1);
+        return first.isEmpty() ? null : first.get(0);
+    }
+
+    /**
+     * Returns the first entries in this range's order, and reads no further.
+     *
+     * @param limit the maximum number of entries
+     * @return a new list, which is shorter than the limit only if the range is
+     * @throws IllegalArgumentException if the limit is negative
+     * @since 0.6
+     */
+    default List<Entry> first(int limit) {
+        if (limit < 0) {
+            throw new IllegalArgumentException("limit must not be negative: " + limit);
+        }
+        List<Entry> first = new ArrayList<>();
+        try (Cursor<Entry> entries = entries()) {
+            while (first.size() < limit && entries.hasNext()) {
+                first.add(entries.next());
+            }
+        }
+        return first;
+    }
 
     /**
      * An iterator over a range. It returns copies, which the caller owns. Not thread-safe.

@@ -56,8 +56,13 @@ final class TupleCodec<T> implements Codec<T> {
         return value;
     }
 
+    /** Returns a tuple of the same components for another type. */
+    <M> TupleCodec<M> mapped(Function<T, M> wrap, Function<M, T> unwrap) {
+        return new TupleCodec<>(
+                components, (out, value) -> writer.accept(out, unwrap.apply(value)), reader.andThen(wrap));
+    }
+
     /** Rejects a prefix whose codecs are not those of the leading components: it would match arbitrary keys. */
-    @SuppressWarnings("ReferenceEquality")
     void checkPrefix(List<Codec<?>> codecs) {
         List<Codec<?>> prefix = flatten(codecs);
         if (prefix.size() > components.size()) {
@@ -65,12 +70,20 @@ final class TupleCodec<T> implements Codec<T> {
                     "the prefix has " + prefix.size() + " components, but the keys have " + components.size());
         }
         for (int i = 0; i < prefix.size(); i++) {
-            if (prefix.get(i) != components.get(i)) {
+            if (!isSame(prefix.get(i), components.get(i))) {
                 throw new IllegalArgumentException(
                         "component " + (i + 1)
                                 + " of the prefix has another codec than in the keys; use the instance that was passed to Codec.tuple");
             }
         }
+    }
+
+    @SuppressWarnings("ReferenceEquality")
+    private static boolean isSame(Codec<?> one, Codec<?> other) {
+        return one == other
+                || (one instanceof Codecs.EnumName<?> a
+                        && other instanceof Codecs.EnumName<?> b
+                        && a.type() == b.type());
     }
 
     /** Appends one component. */

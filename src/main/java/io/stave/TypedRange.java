@@ -1,15 +1,17 @@
 package io.stave;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link Range} of a {@link TypedReader}, with the same guarantees. Immutable and thread-safe.
  *
  * <pre>{@code
- * try (Range.Cursor<TypedEntry<Long, String>> newest = events.range(null, null).descending().entries()) {
- *     newest.stream().limit(10).forEach(event -> show(event.key(), event.value()));
- * }
+ * List<TypedEntry<Long, String>> newest = events.range(null, null).descending().first(10);
  * }</pre>
  *
  * <p><b>Order.</b> Keys are ordered, and compared with the bounds, by their encoded bytes. The built-in codecs preserve
@@ -24,11 +26,34 @@ import java.util.function.UnaryOperator;
  */
 public final class TypedRange<K, V> {
     private final DecodingReader<K, V> source;
+    private final KeyInterval interval;
     private final Range range;
 
-    TypedRange(DecodingReader<K, V> source, Range range) {
+    TypedRange(DecodingReader<K, V> source, KeyInterval interval) {
         this.source = source;
-        this.range = range;
+        this.interval = interval;
+        this.range = interval.in(source.space());
+    }
+
+    /**
+     * Narrows a range of {@linkplain Codec#tuple tuples} by the component that follows those passed to {@code prefix},
+     * or else by the first component.
+     *
+     * <pre>{@code
+     * jobs.prefix("mail", Codec.STRING).between(null, Instant.now(), Codec.INSTANT).first()
+     * }</pre>
+     *
+     * @param from the inclusive lower bound of the component, or null for none, in either direction
+     * @param to the exclusive upper bound of the component, or null for none
+     * @param codec the codec of that component, or a tuple of it and those after it
+     * @param <C> the type of the component
+     * @return the keys of this range whose component is within the bounds
+     * @throws IllegalArgumentException if the keys are not tuples, or the component has another codec instance
+     * @since 0.6
+     */
+    public <C> TypedRange<K, V> between(@Nullable C from, @Nullable C to, Codec<C> codec) {
+        Objects.requireNonNull(codec, "codec");
+        return new TypedRange<>(source, interval.withComponent(source.tuple("between"), from, to, codec));
     }
 
     /**
@@ -39,12 +64,12 @@ public final class TypedRange<K, V> {
      */
     public TypedRange<K, V> after(K key) {
         Objects.requireNonNull(key, "key must not be null; omit after() for the first page");
-        return new TypedRange<>(source, range.after(source.keys().encode(key)));
+        return new TypedRange<>(source, interval.after(source.keys().encode(key)));
     }
 
     /** {@return the same keys in the opposite order} */
     public TypedRange<K, V> descending() {
-        return new TypedRange<>(source, range.descending());
+        return new TypedRange<>(source, interval.reversed());
     }
 
     /** {@return a cursor over the keys, which the caller closes; values are not decoded} */
@@ -55,5 +80,26 @@ public final class TypedRange<K, V> {
     /** {@return a cursor over the entries, which the caller closes} */
     public Range.Cursor<TypedEntry<K, V>> entries() {
         return new MappedCursor<>(range.entries(), source::decode, UnaryOperator.identity());
+    }
+
+    /**
+     * {@return the first entry in this range's order, or null if the range is empty}
+     *
+     * @since 0.6
+     */
+    public @Nullable TypedEntry<K, V> first() {
+        Entry first = range.first();
+        return first == null ? null : source.decode(first);
+    }
+
+    /**
+     * Returns the first entries, as {@link Range#first(int)} does.
+     *
+     * @param limit the maximum number of entries
+     * @return a new list, which is shorter than the limit only if the range is
+     * @since 0.6
+     */
+    public List<TypedEntry<K, V>> first(int limit) {
+        return range.first(limit).stream().map(source::decode).collect(Collectors.toCollection(ArrayList::new));
     }
 }

@@ -1,5 +1,6 @@
 package io.stave;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.UnaryOperator;
@@ -29,6 +30,7 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
     private final Codec<K> keys;
     private final Codec<V> values;
     private final ConcurrentMap<K, V> map;
+    private final boolean counters;
 
     TypedStave(Stave store, KeySpace space, Codec<K> keys, Codec<V> values) {
         this.store = store;
@@ -37,10 +39,11 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
         this.keys = reader.keys();
         this.values = reader.values();
         this.map = new TypedMap<>(store, space, this.keys, this.values);
+        this.counters = Codec.LONG.equals(values);
     }
 
     /**
-     * Returns these keys and values as a snapshot or another view sees them.
+     * Returns these keys and values as a snapshot, a transaction or another view sees them.
      *
      * <pre>{@code
      * try (Snapshot snapshot = store.snapshot()) {
@@ -188,6 +191,83 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
      */
     public @Nullable V update(K key, UnaryOperator<@Nullable V> function) {
         return update(key, function, WriteOptions.defaults().keepExpiry(true));
+    }
+
+    /**
+     * Adds to a counter atomically, as {@link Stave#increment(byte[], long, WriteOptions)} does.
+     *
+     * @param key the key; an absent one counts as 0
+     * @param by the amount to add; may be negative
+     * @param options the options of the write
+     * @return the sum
+     * @throws UnsupportedOperationException if the value codec is not {@link Codec#LONG}
+     * @since 0.6
+     */
+    public long increment(K key, long by, WriteOptions options) {
+        if (!counters) {
+            throw new UnsupportedOperationException(
+                    "increment needs Codec.LONG as the value codec; use update instead");
+        }
+        return space.increment(keys.encode(key), by, options);
+    }
+
+    /**
+     * Adds to a counter atomically and keeps its expiry, as {@link Stave#increment(byte[], long)} does.
+     *
+     * @since 0.6
+     */
+    public long increment(K key, long by) {
+        return increment(key, by, WriteOptions.defaults().keepExpiry(true));
+    }
+
+    /**
+     * Changes the expiry of a key without changing its value, as {@link Stave#setExpiry(byte[], Instant)} does.
+     *
+     * @param key the key
+     * @param expiry the new expiry, or null to never expire
+     * @return the version of this write, or {@link Stave#NO_VERSION} if the key is absent
+     * @since 0.6
+     */
+    public long setExpiry(K key, @Nullable Instant expiry) {
+        return store.setExpiry(space.key(keys.encode(key)), expiry);
+    }
+
+    /**
+     * Deletes the keys that {@link #prefix(Object)} matches. Like {@link Stave#deletePrefix(byte[])}, it is not atomic.
+     *
+     * @param prefix what the keys begin with
+     * @return the number of keys deleted
+     * @since 0.6
+     */
+    public long deletePrefix(K prefix) {
+        return space.deletePrefix(keys.encode(prefix));
+    }
+
+    /**
+     * Deletes the keys that {@link #prefix(Object, Codec)} matches, like {@link #deletePrefix(Object)}.
+     *
+     * @since 0.6
+     */
+    public <P> long deletePrefix(P prefix, Codec<P> codec) {
+        return space.deletePrefix(reader.encodePrefix(prefix, codec));
+    }
+
+    /**
+     * Deletes the keys that {@link #prefix(Object, Codec, Object, Codec)} matches, like {@link #deletePrefix(Object)}.
+     *
+     * @since 0.6
+     */
+    public <A, B> long deletePrefix(A first, Codec<A> firstCodec, B second, Codec<B> secondCodec) {
+        return space.deletePrefix(reader.encodePrefix(first, firstCodec, second, secondCodec));
+    }
+
+    /**
+     * {@return the number of keys} Scans the keys, so it takes linear time.
+     *
+     * @since 0.6
+     */
+    public long size() {
+        return space.size();
     }
 
     @Override

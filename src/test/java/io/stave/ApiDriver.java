@@ -72,6 +72,9 @@ final class ApiDriver {
             "Cursor.remove",
             "Cursor.skipDamage",
             "Stave.resumeUpload",
+            "TypedRange.between",
+            "TypedStave.deletePrefix",
+            "TypedStave.increment",
             "TypedStave.prefix");
 
     private final Path home;

@@ -3,11 +3,18 @@ package io.stave;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.time.DayOfWeek;
+import java.time.Instant;
+import java.time.Month;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.UUID;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
@@ -68,6 +75,73 @@ class CodecProperties {
         }
         String all = String.join("", texts);
         assertEquals(all, Codec.STRING.decode(Codec.STRING.encode(all)));
+    }
+
+    @Property(tries = 300)
+    void instantsSortChronologically(@ForAll long second, @ForAll int nanos, @ForAll int other) {
+        Instant instant = Instant.ofEpochSecond(second >> 9, nanos);
+        check(Codec.INSTANT, Instant::compareTo, instant, instant.plusNanos(other));
+        check(Codec.INSTANT, Instant::compareTo, instant, Instant.MIN);
+        check(Codec.INSTANT, Instant::compareTo, instant, Instant.MAX);
+    }
+
+    @Property(tries = 300)
+    void anyBytesAreOneInstantOrRejected(@ForAll long second, @ForAll int nanos) {
+        byte[] bytes = ByteBuffer.allocate(12)
+                .putLong(second ^ Long.MIN_VALUE)
+                .putInt(nanos)
+                .array();
+        try {
+            assertArrayEquals(bytes, Codec.INSTANT.encode(Codec.INSTANT.decode(bytes)));
+        } catch (IllegalArgumentException e) {
+            assertTrue(e.getMessage().contains("not an instant"));
+        }
+    }
+
+    private record Wrapper<T>(T value) {}
+
+    private record Pair<A, B>(A first, B second) {}
+
+    private static <A, B> Codec<Pair<A, B>> pair(Codec<A> first, Codec<B> second) {
+        return Codec.tuple(Pair::new, Pair::first, first, Pair::second, second);
+    }
+
+    @Example
+    void mappedCodecHasTheBytesOfTheOriginalAlsoInATuple() {
+        checkMapped(Codec.LONG, 0L);
+        checkMapped(Codec.STRING, "a\0b");
+        checkMapped(pair(Codec.STRING, Codec.INSTANT), new Pair<>("a", Instant.EPOCH));
+        assertThrows(
+                NullPointerException.class, () -> Codec.<String, Long>mapped(number -> null, Long::valueOf, Codec.LONG)
+                        .decode(new byte[8]));
+    }
+
+    private static <T> void checkMapped(Codec<T> codec, T value) {
+        Codec<Wrapper<T>> mapped = Codec.mapped(Wrapper::new, Wrapper::value, codec);
+        assertArrayEquals(codec.encode(value), mapped.encode(new Wrapper<>(value)));
+        byte[] inTuple = pair(codec, Codec.INTEGER).encode(new Pair<>(value, 7));
+        Pair<Wrapper<T>, Integer> wrapped = new Pair<>(new Wrapper<>(value), 7);
+        assertArrayEquals(inTuple, pair(mapped, Codec.INTEGER).encode(wrapped));
+        assertEquals(wrapped, pair(mapped, Codec.INTEGER).decode(inTuple));
+    }
+
+    @Example
+    void enumsAreStoredByName() {
+        Codec<DayOfWeek> days = Codec.enumByName(DayOfWeek.class);
+        check(days, Comparator.comparing(DayOfWeek::name), DayOfWeek.MONDAY, DayOfWeek.FRIDAY);
+        assertArrayEquals(Codec.STRING.encode("MONDAY"), days.encode(DayOfWeek.MONDAY));
+        assertThrows(IllegalArgumentException.class, () -> days.decode(Codec.STRING.encode("MAY")));
+
+        TupleCodec<?> tuple = (TupleCodec<?>) pair(days, Codec.LONG);
+        tuple.checkPrefix(List.of(Codec.enumByName(DayOfWeek.class)));
+        assertThrows(IllegalArgumentException.class, () -> tuple.checkPrefix(List.of(Codec.enumByName(Month.class))));
+    }
+
+    @Example
+    void instantHasItsDocumentedBytes() {
+        assertEquals(
+                "800000000000000100000002",
+                HexFormat.of().formatHex(Codec.INSTANT.encode(Instant.ofEpochSecond(1, 2))));
     }
 
     private static <T> void check(Codec<T> codec, Comparator<T> order, T one, T other) {

@@ -49,6 +49,83 @@ class TypedStaveTest {
     }
 
     @Test
+    void firstReturnsUpToTheLimitInTheOrderOfTheRange() {
+        assertNull(stock.range(null, null).first());
+        Stream.of("a", "b", "c").forEach(key -> stock.put(key, 1L));
+
+        assertEquals(stock.getEntry("c"), stock.range(null, null).descending().first());
+        assertEquals(List.of(stock.getEntry("a")), stock.range(null, null).first(1));
+        assertEquals(2, stock.range("b", null).first(Integer.MAX_VALUE).size());
+        assertEquals(List.of(), stock.range(null, null).first(0));
+        assertThrows(IllegalArgumentException.class, () -> stock.prefix("").first(-1));
+    }
+
+    @Test
+    void countersExpiryAndPrefixDeletesStayWithinTheView() {
+        assertEquals(2, stock.increment("tea/green", 2, EXPIRING));
+        assertEquals(5, stock.increment("tea/green", 3));
+        assertEquals(EXPIRY, stock.getEntry("tea/green").expiry());
+        assertEquals(
+                stock.setExpiry("tea/green", null), stock.getEntry("tea/green").version());
+        assertNull(stock.getEntry("tea/green").expiry());
+        assertEquals(Stave.NO_VERSION, stock.setExpiry("absent", EXPIRY));
+        assertThrows(UnsupportedOperationException.class, () -> space.typed(Codec.STRING, Codec.DOUBLE)
+                .increment("price", 1));
+
+        stock.put("jam", 1L);
+        assertEquals(2, stock.size());
+        assertEquals(1, stock.deletePrefix("tea/"));
+        assertEquals(1, stock.deletePrefix(""));
+        assertEquals(1, store.space("mm").size());
+    }
+
+    private record Job(String queue, int due, long id) {}
+
+    private TypedStave<Job, String> jobs() {
+        TypedStave<Job, String> jobs = space.typed(
+                Codec.tuple(Job::new, Job::queue, Codec.STRING, Job::due, Codec.INTEGER, Job::id, Codec.LONG),
+                Codec.STRING);
+        for (String queue : List.of("a", "ab", "b")) {
+            for (int due : List.of(-1, 0, Integer.MAX_VALUE)) {
+                Stream.of(Long.MIN_VALUE, 0L, Long.MAX_VALUE).forEach(id -> jobs.put(new Job(queue, due, id), ""));
+            }
+        }
+        return jobs;
+    }
+
+    @Test
+    void betweenBoundsTheComponentAfterThePrefix() {
+        TypedStave<Job, String> jobs = jobs();
+        List<Job> all = keys(jobs.range(null, null));
+        TypedRange<Job, String> queue = jobs.prefix("a", Codec.STRING);
+
+        assertEquals(all.subList(0, 3), keys(queue.between(null, 0, Codec.INTEGER)));
+        assertEquals(all.subList(3, 9), keys(queue.between(0, null, Codec.INTEGER)));
+        assertEquals(List.of(), keys(queue.between(0, 0, Codec.INTEGER)));
+        assertEquals(all.subList(9, 18), keys(jobs.range(null, null).between("ab", "b", Codec.STRING)));
+        assertEquals(
+                all.subList(7, 9),
+                keys(jobs.prefix("a", Codec.STRING, Integer.MAX_VALUE, Codec.INTEGER)
+                        .between(0L, null, Codec.LONG)));
+        assertEquals(
+                List.of(all.get(4), all.get(3)),
+                keys(queue.descending().after(all.get(5)).between(0, Integer.MAX_VALUE, Codec.INTEGER)));
+        assertEquals(all.subList(5, 9), keys(queue.after(all.get(4)).between(-1, null, Codec.INTEGER)));
+
+        assertThrows(IllegalArgumentException.class, () -> queue.between(0L, null, Codec.LONG));
+        assertThrows(IllegalArgumentException.class, () -> stock.prefix("a").between("a", "b", Codec.STRING));
+    }
+
+    @Test
+    void prefixDeletesMatchWholeComponents() {
+        TypedStave<Job, String> jobs = jobs();
+        assertEquals(9, jobs.deletePrefix("a", Codec.STRING));
+        assertEquals(3, jobs.deletePrefix("b", Codec.STRING, 0, Codec.INTEGER));
+        assertThrows(IllegalArgumentException.class, () -> jobs.deletePrefix(0, Codec.INTEGER));
+        assertEquals(15, jobs.size());
+    }
+
+    @Test
     void rangesFollowNumericOrderInBothDirections() {
         TypedStave<Long, String> events = space.typed(Codec.LONG, Codec.STRING);
         Stream.of(300L, -1L, 0L, Long.MIN_VALUE, 9L).forEach(key -> events.put(key, "event"));
