@@ -57,7 +57,7 @@ public final class KeySpace implements KeySpaceReader {
     }
 
     /**
-     * Returns this key space as a snapshot or another view sees it.
+     * Returns this key space as a snapshot, a transaction or another view sees it.
      *
      * @param view the view to read. If it belongs to another store, that store's space of the same name is read
      * @return a reader that is valid until {@code view} is closed

@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Read access to the keys of one {@link KeySpace}, or to all keys of a {@link ReadView}. Reads are as consistent as the
- * store or snapshot behind them, and throw what it throws, also once it is closed. Thread-safe.
+ * store, snapshot or transaction behind them, and throw what it throws, also once it is closed. Thread-safe, unless it
+ * reads a {@link Transaction}.
  *
  * <p>This interface is not meant to be implemented outside the library; future releases may add methods.
  *

@@ -1,8 +1,8 @@
 package io.stave;
 
 /**
- * Read access to a whole store: a {@link Stave}, a {@link Snapshot} or a {@link ReadOnlyStave}. A query that takes this
- * type works with all three.
+ * Read access to a whole store: a {@link Stave}, a {@link Snapshot}, a {@link ReadOnlyStave} or a {@link Transaction}.
+ * A query that takes this type works with all of them.
  *
  * <pre>{@code
  * Long apples(ReadView view) {
@@ -10,8 +10,8 @@ package io.stave;
  * }
  * }</pre>
  *
- * <p>Several reads see one point in time on a snapshot, and on a read-only store between two refreshes. On a
- * {@code Stave}, writes may take effect between them.
+ * <p>Several reads see one point in time on a snapshot, in a transaction that commits, and on a read-only store between
+ * two refreshes. On a {@code Stave}, writes may take effect between them.
  *
  * <p>This interface is not meant to be implemented outside the library; future releases may add methods.
  *

@@ -13,6 +13,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -543,23 +544,15 @@ public interface Stave extends StaveReader {
      * @return what the function returned in the attempt that committed; may be null
      * @throws TransactionConflictException if {@value Transaction#MAX_ATTEMPTS} attempts conflicted
      * @throws IllegalArgumentException if {@code options} concern expiry, which each put chooses for itself, or the
-     *     transaction exceeds {@value #MAX_BATCH_BYTES} bytes
+     *     transaction exceeds its {@linkplain Transaction limits}
      * @throws IllegalStateException if this thread is already running a transaction, on any store, or the function
-     *     repeats a direct write to a key that it has read
+     *     repeats a direct write to a key or range that it has read
      * @since 0.4
      */
     default <R extends @Nullable Object> R transaction(Function<Transaction, R> function, WriteOptions options) {
         Objects.requireNonNull(function, "function");
-        return TransactionRunner.run(this, options, () -> {
-            Transaction tx = new Transaction(this);
-            return new TransactionRunner.Attempt<R>(
-                    () -> tx.run(function),
-                    tx.keysRead(),
-                    tx.keysWritten(),
-                    tx::versionRead,
-                    tx::validation,
-                    tx::toBatch);
-        });
+        return TransactionRunner.run(
+                this, options, attempt -> function.apply(new Transaction(this, attempt, attempt::write)));
     }
 
     /**
@@ -569,6 +562,32 @@ public interface Stave extends StaveReader {
      */
     default <R extends @Nullable Object> R transaction(Function<Transaction, R> function) {
         return transaction(function, WriteOptions.defaults());
+    }
+
+    /**
+     * Runs a transaction that has no result, like {@link #transaction(Function, WriteOptions)}.
+     *
+     * @param action runs on this thread, possibly several times
+     * @param options the durability of the commit
+     * @since 0.6
+     */
+    default void runInTransaction(Consumer<Transaction> action, WriteOptions options) {
+        Objects.requireNonNull(action, "action");
+        boolean unused = transaction(
+                tx -> {
+                    action.accept(tx);
+                    return true;
+                },
+                options);
+    }
+
+    /**
+     * Calls {@link #runInTransaction(Consumer, WriteOptions)} with the store's durability.
+     *
+     * @since 0.6
+     */
+    default void runInTransaction(Consumer<Transaction> action) {
+        runInTransaction(action, WriteOptions.defaults());
     }
 
     // ------------------------------------------------------------------------------------- asynchronous writes

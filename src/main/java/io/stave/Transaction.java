@@ -1,13 +1,6 @@
 package io.stave;
 
-import java.nio.ByteBuffer;
-import java.util.Collections;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,13 +8,11 @@ import org.jspecify.annotations.Nullable;
  * {@link Stave#transaction(java.util.function.Function)} passes one to a function and commits it when that returns.
  *
  * <pre>{@code
- * boolean paid = store.transaction(tx -> {
- *     long balance = tx.getOrDefault(accounts, "ada", 0L);
- *     if (balance < 10) {
+ * boolean booked = store.transaction(tx -> {
+ *     if (seats.in(tx).prefix(show, Codec.STRING).first(3).size() == 3) {
  *         return false;
  *     }
- *     tx.put(accounts, "ada", balance - 10);
- *     tx.put(accounts, "bob", tx.getOrDefault(accounts, "bob", 0L) + 10);
+ *     tx.put(seats, new Seat(show, customer), "booked");
  *     return true;
  * });
  * }</pre>
@@ -29,51 +20,73 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Isolation.</b> Transactions are optimistic and serializable, read-only ones included. Writes are buffered, and
  * committed as one {@link Batch} that requires every key read to have the same version still, or still to be absent.
  * Otherwise the writes are discarded and the function runs again, at most {@value #MAX_ATTEMPTS} times in total. A key
- * that expires counts as changed; an absent key that is created and deleted again does not. Only point reads are
- * offered: calls on the store or a key space itself are not part of the transaction.
+ * that expires counts as changed; an absent key that is created and deleted again does not. Calls on the store or a key
+ * space itself are not part of the transaction.
  *
- * <p><b>What the function may see.</b> It reads its own writes, and a repeated read returns the same value. Different
- * keys are read at different times, however, so an attempt that is going to be retried may see a combination of values
- * that never existed. The function should therefore have no side effects, and must terminate on such values. The caller
- * never receives the result of such an attempt, nor an exception or {@link AssertionError} from it.
+ * <p><b>Ranges.</b> {@link #range} and {@link #prefix} read ranges of the store, and {@link KeySpace#in} and
+ * {@link TypedStave#in} those of a key space or typed view. The function runs again if, after a cursor has started, any
+ * key is put, is deleted or expires in the part that the cursor has read. That part ends at the last key that
+ * {@code hasNext} found, or at the end of the range if it found none. Taking the first entry of a queue therefore does
+ * not conflict with appends. A cursor sees the transaction's own puts and deletes, even those made ahead of it while it
+ * is open, and is closed when the function returns.
  *
- * <p><b>Direct writes.</b> If the function writes a key that it has read through the store or a view instead of the
- * transaction, that write is applied at once and invalidates the attempt. If a retry does so again, the write throws
- * {@link IllegalStateException}; the first one stays applied. Writes by other threads count as ordinary conflicts.
+ * <p><b>What the function may see.</b> It reads its own writes, and a repeated {@code get} returns the same value.
+ * Different keys and ranges are read at different times, however, so an attempt that is going to be retried may see a
+ * combination of values that never existed. The function should therefore have no side effects, and must terminate on
+ * such values. The caller never receives the result of such an attempt, nor an exception or {@link AssertionError} from
+ * it.
  *
- * <p><b>Contention.</b> Transactions that conflict queue for their keys, so they do not starve each other. They wait up
- * to five seconds per attempt and then proceed regardless. Other writes never queue, and can exhaust the attempts of a
- * transaction if they change a key faster than the function runs. An interrupt does not end a transaction, and the flag
- * stays set.
+ * <p><b>Direct writes.</b> If the function writes a key that it has read, or one in the range of an open cursor,
+ * through the store or a view instead of the transaction, that write is applied at once and invalidates the attempt. If
+ * a retry does so again, the write throws {@link IllegalStateException}; the first one stays applied. Writes by other
+ * threads count as ordinary conflicts.
+ *
+ * <p><b>Contention.</b> Transactions that conflict queue for their keys and ranges, so they do not starve each other.
+ * They wait up to five seconds per attempt and then proceed regardless. Other writes never queue, and can exhaust the
+ * attempts of a transaction if they change what it reads faster than the function runs. An interrupt does not end a
+ * transaction, and the flag stays set.
  *
  * <p><b>Limits.</b> Those of a batch apply: {@value Stave#MAX_VALUE_LENGTH} bytes per value written, and
- * {@value Stave#MAX_BATCH_BYTES} bytes for all writes and the keys read. Values read stay on the heap until the attempt
- * ends. Arrays are copied in both directions. Methods throw {@link IllegalArgumentException} for a key space of another
- * store, and {@link IllegalStateException} if called by another thread or after the function has returned.
+ * {@value Stave#MAX_BATCH_BYTES} bytes for all writes and the keys read one by one. The values of those keys stay on
+ * the heap until the attempt ends. An attempt may read from 10,000 cursors. Once closed, each keeps about 400 bytes and
+ * five keys, however much it reads and however much is written meanwhile. Arrays are copied in both directions. Methods
+ * throw {@link IllegalArgumentException} for a key space of another store, and {@link IllegalStateException} if called
+ * by another thread or after the function has returned; so do the ranges, cursors and readers of a transaction.
  *
  * @since 0.4
  */
-public final class Transaction {
+public final class Transaction implements ReadView {
 
     /** How often the function runs before {@link TransactionConflictException} is thrown. */
     public static final int MAX_ATTEMPTS = 1000;
 
-    private static final Value ABSENT = new Value(null, Stave.NO_VERSION, WriteOptions.defaults());
+    /**
+     * The {@linkplain Entry#version() version} of an entry that the transaction has put itself. The commit assigns the
+     * real one, so no condition ever matches this.
+     *
+     * @since 0.6
+     */
+    public static final long UNCOMMITTED_VERSION = Long.MAX_VALUE;
+
+    /** Buffers a put, or a delete if the value is null. */
+    interface Writes {
+        void write(byte[] key, byte @Nullable [] value, WriteOptions options);
+    }
 
     private final Stave store;
-    private final Thread owner = Thread.currentThread();
-    private final Map<ByteBuffer, Value> reads = new HashMap<>();
-    private final Map<ByteBuffer, Value> writes = new LinkedHashMap<>();
-    private boolean ended;
+    private final ReadView reads;
+    private final Writes writes;
 
-    Transaction(Stave store) {
+    Transaction(Stave store, ReadView reads, Writes writes) {
         this.store = store;
+        this.reads = reads;
+        this.writes = writes;
     }
 
     /** {@return the value of a key in a new array, or null if the key is absent} */
+    @Override
     public byte @Nullable [] get(byte[] key) {
-        byte[] value = current(copyKey(key)).bytes;
-        return value == null ? null : value.clone();
+        return reads.get(key);
     }
 
     /** {@return the value of a key of a key space in a new array, or null if the key is absent} */
@@ -93,6 +106,69 @@ public final class Transaction {
     }
 
     /**
+     * {@return the value of a key with its version and expiry, or null if the key is absent} If the transaction has put
+     * the key, the version is {@link #UNCOMMITTED_VERSION}, and a time to live is counted from now.
+     *
+     * @since 0.6
+     */
+    @Override
+    public @Nullable Entry getEntry(byte[] key) {
+        return reads.getEntry(key);
+    }
+
+    /**
+     * {@return the entry of a key of a key space, as {@link #getEntry(byte[])} returns it}
+     *
+     * @since 0.6
+     */
+    public @Nullable Entry getEntry(KeySpace space, byte[] key) {
+        return own(space).in(this).getEntry(key);
+    }
+
+    /**
+     * {@return the entry of a typed key, as {@link #getEntry(byte[])} returns it}
+     *
+     * @since 0.6
+     */
+    public <K, V> @Nullable TypedEntry<K, V> getEntry(TypedStave<K, V> typed, K key) {
+        own(typed.space());
+        return typed.in(this).getEntry(key);
+    }
+
+    /**
+     * {@return whether a key is present} This counts as a read of its value.
+     *
+     * @since 0.6
+     */
+    @Override
+    public boolean contains(byte[] key) {
+        return reads.contains(key);
+    }
+
+    /**
+     * {@inheritDoc}
+     *
+     * @throws UnsupportedOperationException if the store is an application's own implementation of {@link Stave} that
+     *     does not delegate its transactions
+     * @since 0.6
+     */
+    @Override
+    public Range range(byte @Nullable [] from, byte @Nullable [] to) {
+        return reads.range(from, to);
+    }
+
+    /**
+     * {@inheritDoc}
+     *
+     * @throws UnsupportedOperationException as for {@link #range}
+     * @since 0.6
+     */
+    @Override
+    public Range prefix(byte[] prefix) {
+        return reads.prefix(prefix);
+    }
+
+    /**
      * Sets the value of a key when the transaction commits.
      *
      * @param key the key
@@ -103,19 +179,7 @@ public final class Transaction {
      *     chosen for the transaction as a whole
      */
     public void put(byte[] key, byte[] value, WriteOptions options) {
-        ByteBuffer copy = copyKey(key);
-        Objects.requireNonNull(value, "a value is never null: delete removes a key");
-        if (value.length > Stave.MAX_VALUE_LENGTH) {
-            throw new IllegalArgumentException("value of " + value.length + " bytes exceeds the limit of "
-                    + Stave.MAX_VALUE_LENGTH + " in a transaction");
-        }
-        if (options.durability() != null) {
-            throw new IllegalArgumentException("durability applies to the whole transaction: pass "
-                    + options.durability() + " to Stave.transaction instead");
-        }
-        Value previous = options.keepExpiry() ? current(copy) : ABSENT;
-        WriteOptions expiry = previous.bytes == null ? options.keepExpiry(false) : previous.expiry;
-        writes.put(copy, new Value(value.clone(), Stave.NO_VERSION, expiry));
+        writes.write(key, Objects.requireNonNull(value, "a value is never null: delete removes a key"), options);
     }
 
     /** Sets the value of a key, without an expiry. */
@@ -145,7 +209,7 @@ public final class Transaction {
 
     /** Removes a key when the transaction commits. This does not count as a read of the key. */
     public void delete(byte[] key) {
-        writes.put(copyKey(key), ABSENT);
+        writes.write(key, null, WriteOptions.defaults());
     }
 
     /** Removes a key of a key space, as {@link #delete(byte[])} does. */
@@ -158,61 +222,43 @@ public final class Transaction {
         delete(storeKey(typed, key));
     }
 
-    /** Runs the function, and then rejects all further reads and writes. */
-    <R extends @Nullable Object> R run(Function<Transaction, R> function) {
-        try {
-            return function.apply(this);
-        } finally {
-            ended = true;
-        }
+    /**
+     * Adds to a counter and keeps its expiry, like {@link Stave#increment(byte[], long)}. This counts as a read.
+     *
+     * @param key the key; an absent one counts as 0
+     * @param by the amount to add; may be negative
+     * @return the sum
+     * @throws ArithmeticException if the sum overflows a long
+     * @throws IllegalArgumentException if the current value is not a counter
+     * @since 0.6
+     */
+    public long increment(byte[] key, long by) {
+        return increment(key, by, Codec.LONG);
     }
 
-    /** Returns the version at which a key was read, or null if it was not read. */
-    @Nullable
-    Long versionRead(ByteBuffer key) {
-        Value read = reads.get(key);
-        return read == null ? null : read.version;
+    /**
+     * Adds to a counter of a key space, as {@link #increment(byte[], long)} does.
+     *
+     * @since 0.6
+     */
+    public long increment(KeySpace space, byte[] key, long by) {
+        return increment(storeKey(space, key), by);
     }
 
-    Set<ByteBuffer> keysRead() {
-        return Collections.unmodifiableSet(reads.keySet());
+    /**
+     * Adds to the value of a typed key, as {@link #increment(byte[], long)} does.
+     *
+     * @since 0.6
+     */
+    public <K> long increment(TypedStave<K, Long> typed, K key, long by) {
+        return increment(storeKey(typed, key), by, typed.values());
     }
 
-    Set<ByteBuffer> keysWritten() {
-        return Collections.unmodifiableSet(writes.keySet());
-    }
-
-    /** Returns a batch without writes that applies only if all reads are still current. */
-    Batch validation() {
-        Batch batch = new Batch();
-        reads.forEach((key, read) -> batch.require(key, read.version));
-        return batch;
-    }
-
-    /** Returns the batch that commits this transaction. */
-    Batch toBatch() {
-        Batch batch = validation();
-        writes.forEach((key, write) -> {
-            if (write.bytes == null) {
-                batch.delete(key);
-            } else {
-                batch.put(key, ByteBuffer.wrap(write.bytes), write.expiry);
-            }
-        });
-        return batch;
-    }
-
-    private Value current(ByteBuffer key) {
-        Value written = writes.get(key);
-        return written != null ? written : reads.computeIfAbsent(key, this::read);
-    }
-
-    private Value read(ByteBuffer key) {
-        Entry entry = store.getEntry(key);
-        return entry == null
-                ? ABSENT
-                : new Value(
-                        entry.value(), entry.version(), WriteOptions.defaults().expiry(entry.expiry()));
+    private long increment(byte[] key, long by, Codec<Long> codec) {
+        byte[] value = get(key);
+        long sum = Math.addExact(value == null ? 0 : codec.decode(value), by);
+        put(key, codec.encode(sum), WriteOptions.defaults().keepExpiry(true));
+        return sum;
     }
 
     private <K> byte[] storeKey(TypedStave<K, ?> typed, K key) {
@@ -220,37 +266,13 @@ public final class Transaction {
     }
 
     private byte[] storeKey(KeySpace space, byte[] key) {
+        return own(space).key(key);
+    }
+
+    private KeySpace own(KeySpace space) {
         if (!space.belongsTo(store)) {
             throw new IllegalArgumentException(space + " belongs to another store than this transaction");
         }
-        return space.key(key);
-    }
-
-    /** Every read and write starts here, so this also checks that the transaction may be used. */
-    private ByteBuffer copyKey(byte[] key) {
-        if (!owner.equals(Thread.currentThread())) {
-            throw new IllegalStateException("a transaction may be used only by the thread that runs its function");
-        }
-        if (ended) {
-            throw new IllegalStateException("the transaction has ended: it may be used only inside its function");
-        }
-        if (key.length < 1 || key.length > Stave.MAX_KEY_LENGTH) {
-            throw new IllegalArgumentException(
-                    "key length must be 1 to " + Stave.MAX_KEY_LENGTH + " bytes, got " + key.length);
-        }
-        return ByteBuffer.wrap(key.clone());
-    }
-
-    /** A value that was read, or is to be written and so has no version. Null bytes mean that the key is absent. */
-    private static final class Value {
-        final byte @Nullable [] bytes;
-        final long version;
-        final WriteOptions expiry;
-
-        Value(byte @Nullable [] bytes, long version, WriteOptions expiry) {
-            this.bytes = bytes;
-            this.version = version;
-            this.expiry = expiry;
-        }
+        return space;
     }
 }

@@ -3,8 +3,8 @@ package io.stave;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link Transaction} gave up after {@value Transaction#MAX_ATTEMPTS} attempts, because a key that it had read
- * changed during each of them. None of its writes was applied, so it is safe to run it again.
+ * A {@link Transaction} gave up after {@value Transaction#MAX_ATTEMPTS} attempts, because a key or range that it had
+ * read changed during each of them. None of its writes was applied, so it is safe to run it again.
  *
  * @since 0.4
  */
@@ -18,7 +18,8 @@ public final class TransactionConflictException extends StaveException {
      */
     public TransactionConflictException(@Nullable Throwable cause) {
         super(
-                "Transaction not applied: a key that it read changed during each of " + Transaction.MAX_ATTEMPTS
+                "Transaction not applied: a key or range that it read changed during each of "
+                        + Transaction.MAX_ATTEMPTS
                         + " attempts. Check that the function writes through its Transaction and not to the store,"
                         + " make it shorter, or use transactions for the competing writes too.",
                 cause);

@@ -5,7 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Read access to typed keys and values, obtained from {@link TypedStave#in} or {@link KeySpaceReader#typed}. Methods
- * behave like those of {@link KeySpaceReader}, and also propagate exceptions from the {@link Codec}s. Thread-safe.
+ * behave like those of {@link KeySpaceReader}, and also propagate exceptions from the {@link Codec}s. Thread-safe,
+ * unless it reads a {@link Transaction}.
  *
  * <p>This interface is not meant to be implemented outside the library; future releases may add methods.
  *

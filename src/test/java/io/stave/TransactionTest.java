@@ -48,10 +48,9 @@ class TransactionTest {
     }
 
     private void run(Consumer<Transaction> body) {
-        store.transaction(tx -> {
+        store.runInTransaction(tx -> {
             attempts.incrementAndGet();
             body.accept(tx);
-            return null;
         });
     }
 
@@ -205,17 +204,49 @@ class TransactionTest {
     }
 
     @Test
+    void entriesHaveVersionAndExpiryAndCountAsReads() {
+        numbers.put("a", 1L, SECOND);
+        space.put(KEY, KEY);
+        run(tx -> {
+            assertEquals(numbers.getEntry("a"), tx.getEntry(numbers, "a"));
+            assertEquals(space.getEntry(KEY), tx.getEntry(space, KEY));
+            inFirstAttempt(() -> numbers.put("a", 2L));
+            tx.put(KEY, KEY, SECOND);
+            assertEquals(
+                    new Entry(KEY, KEY, Transaction.UNCOMMITTED_VERSION, Instant.ofEpochMilli(NOW + 1000)),
+                    tx.getEntry(KEY));
+            tx.delete(KEY);
+            assertNull(tx.getEntry(KEY));
+        });
+        assertEquals(2, attempts.get());
+    }
+
+    @Test
+    void incrementReadsTheCounterAndKeepsItsExpiry() {
+        Codec<Long> decimal = Codec.mapped(Long::valueOf, String::valueOf, Codec.STRING);
+        TypedStave<String, Long> texts = store.space("texts").typed(Codec.STRING, decimal);
+        run(tx -> {
+            tx.increment(numbers, "a", 1);
+            inFirstAttempt(() -> numbers.put("a", 10L, SECOND));
+            tx.increment(numbers, "a", 1);
+            assertEquals(-3, tx.increment(space, KEY, -3));
+            assertEquals(7, tx.increment(texts, "b", 7));
+            assertEquals(Long.MAX_VALUE, tx.increment(KEY, Long.MAX_VALUE));
+            assertThrows(ArithmeticException.class, () -> tx.increment(KEY, 1));
+        });
+        assertEquals(12L, numbers.get("a"));
+        assertEquals(Instant.ofEpochMilli(NOW + 1000), numbers.getEntry("a").expiry());
+        assertEquals(-2, space.increment(KEY, 1));
+        assertEquals(7L, texts.get("b"));
+    }
+
+    @Test
     void durabilityIsSetPerTransactionAndExpiryPerPut() {
         WriteOptions sync = WriteOptions.defaults().durability(Durability.SYNC);
         assertThrows(IllegalArgumentException.class, () -> run(tx -> tx.put(KEY, KEY, sync)));
         assertThrows(IllegalArgumentException.class, () -> store.transaction(tx -> tx.get(KEY), SECOND));
 
-        store.transaction(
-                tx -> {
-                    tx.put(KEY, KEY);
-                    return null;
-                },
-                sync);
+        store.runInTransaction(tx -> tx.put(KEY, KEY), sync);
         try (Stave recovered = Engine.open(disk.afterCrash(CrashState.syncedOnly()), options, true)) {
             assertArrayEquals(KEY, recovered.get(KEY));
         }
@@ -277,6 +308,7 @@ class TransactionTest {
             TypedStave<String, Long> typed = other.typed(Codec.STRING, Codec.LONG);
             assertThrows(IllegalArgumentException.class, () -> run(tx -> tx.get(other.space("raw"), KEY)));
             assertThrows(IllegalArgumentException.class, () -> run(tx -> tx.put(typed, "a", 1L)));
+            assertThrows(IllegalArgumentException.class, () -> run(tx -> tx.getEntry(typed, "a")));
         }
     }
 

@@ -166,6 +166,10 @@ final class VirtualThreadsProgram {
             transaction.put(KEY, park(transaction.get(KEY)) == null ? KEY : new byte[Long.BYTES]);
             return true;
         }));
+        driver.concurrently(() -> store.transaction(transaction -> {
+            transaction.put(KEY, park(transaction.prefix(KEY).first()) == null ? KEY : new byte[Long.BYTES]);
+            return true;
+        }));
     }
 
     private void reads(Stave store) throws Exception {

@@ -37,7 +37,9 @@ import io.stave.engine.range.SortedViews;
 import io.stave.engine.range.Timeline;
 import io.stave.engine.read.PointReads;
 import io.stave.engine.spi.SelectiveCheckpoints;
+import io.stave.engine.transaction.RangeClaims;
 import io.stave.engine.write.PutExpiry;
+import io.stave.engine.write.RangeReads;
 import io.stave.engine.write.Write;
 import io.stave.engine.write.Write.Condition;
 import io.stave.engine.write.WriteRequest;
@@ -59,6 +61,7 @@ import org.jspecify.annotations.Nullable;
 public final class Engine extends AbstractStoreReader implements Stave, SelectiveCheckpoints {
 
     final StoreComponents components;
+    final RangeClaims rangeClaims = new RangeClaims();
     private final StoreCloser closer;
     private final Options options;
     private final PutExpiry expiries;
@@ -275,9 +278,17 @@ public final class Engine extends AbstractStoreReader implements Stave, Selectiv
 
     @Override
     public BatchResult apply(Batch batch, WriteOptions writeOptions) {
+        return apply(batch, null, writeOptions);
+    }
+
+    /** Applies a batch only if the ranges that its transaction has read, if any, are unchanged too. */
+    BatchResult apply(Batch batch, @Nullable RangeReads ranges, WriteOptions writeOptions) {
         Object jfrEvent = components.events.beginOperation();
         try {
             WriteRequest request = batch(batch, writeOptions);
+            if (ranges != null) {
+                request.require(ranges);
+            }
             for (boolean refused = true; refused; ) {
                 try {
                     long unused = components.writeQueue.write(request);

@@ -75,9 +75,13 @@ final class RetryLocks implements AutoCloseable {
         }
     }
 
+    void releaseAll() {
+        release(held);
+    }
+
     @Override
     public void close() {
-        release(held);
+        releaseAll();
     }
 
     private void release(Map<ByteBuffer, KeyLock> locks) {

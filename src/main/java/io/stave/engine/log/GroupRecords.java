@@ -386,6 +386,13 @@ public final class GroupRecords {
         return key.at(records, RecordFormat.keyOffset(at[i], recordFlags), RecordFormat.keyLength(records, at[i]));
     }
 
+    /** Returns a copy of the key of record {@code i}. Unlike {@link #key}, it is not restricted to the leader. */
+    public byte[] copyKey(int i) {
+        byte[] copy = new byte[RecordFormat.keyLength(records, at[i])];
+        records.get(RecordFormat.keyOffset(at[i], RecordFormat.flags(records, at[i])), copy);
+        return copy;
+    }
+
     /** The blob that record {@code i} refers to, or null if its value is inline. */
     @Nullable
     public BlobReference blob(int i) {

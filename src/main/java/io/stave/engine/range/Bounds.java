@@ -16,12 +16,12 @@ public record Bounds(byte[] from, byte @Nullable [] to, boolean descending) {
     private static final byte[] MIN_KEY = {};
 
     /** The keys from {@code from}, inclusive, to {@code to}, exclusive. Null means unbounded. */
-    static Bounds between(byte @Nullable [] from, byte @Nullable [] to) {
+    public static Bounds between(byte @Nullable [] from, byte @Nullable [] to) {
         return new Bounds(from == null ? MIN_KEY : from.clone(), to == null ? null : to.clone(), false);
     }
 
     /** The keys that begin with {@code prefix}. */
-    static Bounds of(byte[] prefix) {
+    public static Bounds of(byte[] prefix) {
         byte[] end = prefix.clone();
         for (int i = end.length - 1; i >= 0; i--) {
             if (++end[i] != 0) {
@@ -31,16 +31,56 @@ public record Bounds(byte[] from, byte @Nullable [] to, boolean descending) {
         return new Bounds(prefix.clone(), null, false); // all 0xff, so there is no upper bound
     }
 
-    Bounds reversed() {
+    /** The range of a single key. The array is retained. */
+    public static Bounds only(byte[] key) {
+        return new Bounds(key, successor(key), false);
+    }
+
+    /** Compares keys or upper bounds; null is larger than any key. */
+    public static int compare(byte @Nullable [] one, byte @Nullable [] other) {
+        return one == null || other == null
+                ? Boolean.compare(one == null, other == null)
+                : Arrays.compareUnsigned(one, other);
+    }
+
+    /** The smallest key that is larger than {@code key}. */
+    static byte[] successor(byte[] key) {
+        return Arrays.copyOf(key, key.length + 1);
+    }
+
+    public boolean isEmpty() {
+        return compare(from, to) >= 0;
+    }
+
+    public boolean contains(byte[] key) {
+        return compare(from, key) <= 0 && compare(key, to) < 0;
+    }
+
+    /** Compares keys in scan order. */
+    public int order(byte[] one, byte[] other) {
+        return descending ? compare(other, one) : compare(one, other);
+    }
+
+    /** The keys that precede one of this range, in scan order. The array is retained. */
+    public Bounds before(byte[] key) {
+        return descending ? new Bounds(successor(key), to, true) : new Bounds(from, key, false);
+    }
+
+    /** Like {@link #before}, but including the key. */
+    public Bounds through(byte[] key) {
+        return descending ? new Bounds(key, to, true) : new Bounds(from, successor(key), false);
+    }
+
+    public Bounds reversed() {
         return new Bounds(from, to, !descending);
     }
 
     /** The remaining keys after {@code key}, in scan order. */
-    Bounds after(byte[] key) {
+    public Bounds after(byte[] key) {
         if (descending) {
             return to != null && Arrays.compareUnsigned(to, key) <= 0 ? this : new Bounds(from, key.clone(), true);
         }
-        byte[] next = Arrays.copyOf(key, key.length + 1); // appending a zero gives the immediate successor
+        byte[] next = successor(key);
         return Arrays.compareUnsigned(from, next) >= 0 ? this : new Bounds(next, to, false);
     }
 }

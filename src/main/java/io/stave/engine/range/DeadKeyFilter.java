@@ -2,7 +2,6 @@ package io.stave.engine.range;
 
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.range.DeadRanges.Span;
-import java.util.Arrays;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -74,8 +73,8 @@ final class DeadKeyFilter {
 
     private static boolean beginsIn(Bounds rest, Span span) {
         return rest.descending()
-                ? DeadRanges.compare(rest.to(), span.to()) <= 0
-                : DeadRanges.compare(span.from(), rest.from()) <= 0;
+                ? Bounds.compare(rest.to(), span.to()) <= 0
+                : Bounds.compare(span.from(), rest.from()) <= 0;
     }
 
     /** Returns the range of {@code key} if it covers all records up to {@code sequence}, else null. */
@@ -90,7 +89,7 @@ final class DeadKeyFilter {
     }
 
     private boolean isPassed(Span span, byte[] key) {
-        return bounds.descending() ? DeadRanges.compare(key, span.from()) < 0 : DeadRanges.compare(span.to(), key) <= 0;
+        return bounds.descending() ? Bounds.compare(key, span.from()) < 0 : Bounds.compare(span.to(), key) <= 0;
     }
 
     private boolean covers(Span span, long sequence) {
@@ -110,7 +109,7 @@ final class DeadKeyFilter {
     Bounds beyond(Span span) {
         byte[] from = bounds.descending() ? bounds.from() : span.to();
         byte[] to = bounds.descending() ? span.from() : bounds.to();
-        return from == null || DeadRanges.compare(from, to) >= 0 ? null : new Bounds(from, to, bounds.descending());
+        return from == null || Bounds.compare(from, to) >= 0 ? null : new Bounds(from, to, bounds.descending());
     }
 
     /** Whether a key is dead, given its latest record in the scan. An unpublished record proves nothing. */
@@ -136,7 +135,7 @@ final class DeadKeyFilter {
     void onlyNewerFrom(byte[] key, long oldestLive, int runs) {
         if (oldestLive <= published) {
             byte[] from = bounds.descending() ? bounds.from() : key.clone();
-            byte[] to = bounds.descending() ? successor(key) : bounds.to();
+            byte[] to = bounds.descending() ? Bounds.successor(key) : bounds.to();
             found.accept(new Span(from, to, oldestLive - 1, notBefore, runs));
         }
     }
@@ -151,14 +150,10 @@ final class DeadKeyFilter {
         if (wasted >= MIN_STRETCH && published > 0) {
             byte[] below = bounds.descending() ? live : lastLive;
             byte[] above = bounds.descending() ? lastLive : live;
-            byte[] from = below == null ? bounds.from() : successor(below);
+            byte[] from = below == null ? bounds.from() : Bounds.successor(below);
             found.accept(new Span(from, above == null ? bounds.to() : above, published, notBefore, wasted));
         }
         lastLive = live;
         wasted = 0;
-    }
-
-    private static byte[] successor(byte[] key) {
-        return Arrays.copyOf(key, key.length + 1);
     }
 }

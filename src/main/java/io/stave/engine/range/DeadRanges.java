@@ -1,5 +1,7 @@
 package io.stave.engine.range;
 
+import static io.stave.engine.range.Bounds.compare;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -54,13 +56,6 @@ final class DeadRanges {
     private DeadRanges(Span[] spans, long bytes) {
         this.spans = spans;
         this.bytes = bytes;
-    }
-
-    /** Compares keys; null is larger than any key. */
-    static int compare(byte @Nullable [] one, byte @Nullable [] other) {
-        return one == null || other == null
-                ? Boolean.compare(one == null, other == null)
-                : Arrays.compareUnsigned(one, other);
     }
 
     /** The estimated memory usage, in bytes. */

@@ -73,15 +73,16 @@ final class Conditions {
     }
 
     /** Reads the clock once per request. Otherwise its conditions could jointly see a state that never existed. */
-    private boolean expired(long expiry) {
-        if (expiry == RecordFormat.NO_EXPIRY) {
-            return false;
-        }
+    long now() {
         if (!timeRead) {
             now = clock.now();
             timeRead = true;
         }
-        return now >= expiry;
+        return now;
+    }
+
+    private boolean expired(long expiry) {
+        return expiry != RecordFormat.NO_EXPIRY && now() >= expiry;
     }
 
     /** Evaluates the condition of one write. Called under the lock. */

@@ -2,7 +2,9 @@ package io.stave.engine.write;
 
 import io.stave.engine.log.GroupRecords;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -119,6 +121,29 @@ final class GroupQueue {
     /** Whether no group is waiting to be committed. */
     boolean isEmpty() {
         return full.isEmpty() && gathering.isEmpty();
+    }
+
+    /** Returns all groups, oldest first. */
+    List<WriteGroup> unfinished() {
+        List<WriteGroup> all = new ArrayList<>(full.size() + 2);
+        if (committing != null) {
+            all.add(committing);
+        }
+        all.addAll(full);
+        all.add(gathering);
+        return all;
+    }
+
+    /** Returns the group with the record of this sequence, or null if that has finished. */
+    @Nullable
+    WriteGroup holding(long sequence) {
+        for (WriteGroup group : unfinished()) {
+            GroupRecords records = group.records;
+            if (records.count() > 0 && records.sequence(0) <= sequence && sequence <= records.lastSequence()) {
+                return group;
+            }
+        }
+        return null;
     }
 
     /** Returns the newest group with a record for the key, or null. */

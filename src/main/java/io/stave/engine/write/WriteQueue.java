@@ -67,6 +67,7 @@ public final class WriteQueue implements Barrier {
     private final Condition idle = lock.newCondition();
     private final GroupQueue groups;
     private final AsyncWriteLimiter async;
+    private final RangeWatches watches = new RangeWatches();
 
     // Yields while waiting, because the woken writers may need the leader's processor.
     private final CommitDelay commitDelay = new CommitDelay(NanoClock.SYSTEM, Thread::yield);
@@ -241,6 +242,29 @@ public final class WriteQueue implements Barrier {
         }
     }
 
+    /** Starts to report writes to a watch. On return, each earlier write has been reported or is published. */
+    void watch(RangeWatch watch) {
+        boolean checked;
+        lock();
+        try {
+            checked = watches.add(watch, groups);
+        } finally {
+            lock.unlock();
+        }
+        if (!checked) {
+            write(WriteRequest.barrier(Durability.OS, () -> {}));
+        }
+    }
+
+    void unwatch(List<RangeWatch> ended) {
+        lock();
+        try {
+            watches.removeAll(ended);
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** Whether the caller is the thread that completes futures, and is therefore inside a future's callback. */
     public boolean inCallback() {
         return completer.isCurrentThread();
@@ -314,6 +338,9 @@ public final class WriteQueue implements Barrier {
         boolean decided = request.decide(conditions, groups, nextSequence);
         if (request.version() != 0) {
             DirectWriteGuard.check(this, request);
+        }
+        if (request.sequences() > 0) {
+            watches.admitted(request, nextSequence);
         }
         nextSequence += request.sequences();
         return decided;

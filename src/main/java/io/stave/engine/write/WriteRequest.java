@@ -47,6 +47,9 @@ public final class WriteRequest {
     /** The batch, until it has been converted into writes and conditions. */
     private @Nullable Translation batch;
 
+    /** The ranges that must be unchanged, if the batch commits a transaction that has read any. */
+    private @Nullable RangeReads ranges;
+
     private boolean onlyDeletes = true;
 
     /** The records of a large request. */
@@ -118,6 +121,15 @@ public final class WriteRequest {
      */
     static WriteRequest barrier(Durability durability, Runnable task) {
         return new WriteRequest(durability, 0, 0, List.of(), List.of(), null, task);
+    }
+
+    /** Adds the condition that these ranges are unchanged. Its index follows those of the batch's conditions. */
+    public void require(RangeReads unchanged) {
+        ranges = unchanged;
+    }
+
+    List<RangeWatch> watches() {
+        return ranges == null ? List.of() : ranges.watches();
     }
 
     /** Returns the result of a batch request. */
@@ -221,6 +233,14 @@ public final class WriteRequest {
         dependsOn = null;
         failedCondition = BatchResult.NONE;
         decisions.begin();
+        if (ranges != null) {
+            RangeWatch invalid = ranges.firstInvalid();
+            // Waiting for a pending write keeps the retry from running into it again.
+            dependsOn = invalid == null ? null : groups.holding(invalid.changedBy);
+            if (invalid != null || !ranges.holdsAt(decisions.now())) {
+                failedCondition = conditions.size();
+            }
+        }
         for (int i = 0; i < conditions.size() && failedCondition == BatchResult.NONE; i++) {
             Conditions.Decision decision = decisions.evaluate(conditions.get(i), groups);
             dependsOn = newer(dependsOn, decision.dependsOn());

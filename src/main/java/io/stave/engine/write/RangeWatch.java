@@ -1,0 +1,72 @@
+package io.stave.engine.write;
+
+import io.stave.engine.range.Bounds;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Detects writes to the part of a range that one cursor of a transaction has read.
+ *
+ * <pre>
+ *   bounds      |--------------------------------------------|
+ *   unchanged   |------------------------------x      x   x       x: written since the cursor started
+ *   read        |--------------&gt;
+ * </pre>
+ *
+ * <p>A cursor reads from one end without gaps, so only the nearest written key matters. Writers cut the unchanged part
+ * off at that key, and the read is valid as long as it lies within that part. A watch therefore needs constant memory,
+ * however many writes there are. The unchanged part is the {@link #interval}.
+ */
+public final class RangeWatch extends IntervalTree.Node {
+
+    private final Bounds bounds;
+
+    // Used only by the transaction's thread.
+    private byte @Nullable [] last;
+    private boolean readAll;
+    private boolean finished;
+
+    /** The sequence of the write at the end of the unchanged part, or 0. Guarded by the {@link WriteQueue} lock. */
+    long changedBy;
+
+    RangeWatch(Bounds bounds) {
+        super(bounds);
+        this.bounds = bounds;
+    }
+
+    /** Records that everything up to and including the key has been read. The array is retained. */
+    public void reached(byte[] key) {
+        last = key;
+    }
+
+    /** Records that the whole range has been read. */
+    public void reachedEnd() {
+        readAll = true;
+    }
+
+    /** Records that the cursor will read no further. */
+    public void finish() {
+        finished = true;
+    }
+
+    Bounds bounds() {
+        return bounds;
+    }
+
+    /** The part that has been read, which may be empty. */
+    Bounds read() {
+        if (readAll) {
+            return bounds;
+        }
+        return last == null ? Bounds.between(bounds.from(), bounds.from()) : bounds.through(last);
+    }
+
+    /** Whether the cursor has read the key's position, or may yet do so. */
+    boolean mayRead(byte[] key) {
+        return bounds.contains(key) && (!finished || read().contains(key));
+    }
+
+    /** Whether the part that was read is unchanged. Called under the lock. */
+    boolean isValid() {
+        return changedBy == 0 || (!readAll && (last == null || interval.contains(last)));
+    }
+}
