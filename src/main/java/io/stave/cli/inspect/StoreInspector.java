@@ -20,7 +20,7 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.KeyHash;
-import io.stave.engine.merge.ManualMergePicker;
+import io.stave.engine.merge.MergePicker;
 import io.stave.engine.segments.SegmentHint;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -149,7 +149,7 @@ public final class StoreInspector {
         Map<Long, SegmentStats> segments = new TreeMap<>();
         all.forEach(segment -> segments.put(segment.id(), segment));
         plan.inputs().forEach(input -> segments.put(input.id(), input)); // these count expired records as garbage
-        return ManualMergePicker.plan(
+        return MergePicker.manual(
                 segments.values().stream().map(this::markIfDamaged).toList());
     }
 
