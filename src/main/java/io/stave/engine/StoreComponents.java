@@ -244,7 +244,14 @@ public final class StoreComponents {
         this.changes = new StoreChanges.Store(
                 manifestEditor.storeId(),
                 new WriterChangeSource(
-                        reads, snapshots::published, log, writeQueue::sync, manifestEditor, changeSignal, errorHandler),
+                        reads,
+                        snapshots::published,
+                        writeQueue::lastSequence,
+                        log,
+                        writeQueue::sync,
+                        manifestEditor,
+                        changeSignal,
+                        errorHandler),
                 reads,
                 reading.hash(),
                 reading.blobs(),

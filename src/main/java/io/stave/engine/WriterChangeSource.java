@@ -24,6 +24,7 @@ final class WriterChangeSource implements ChangeSource {
 
     private final ReadPath reads;
     private final LongSupplier published;
+    private final LongSupplier assigned;
     private final ActiveLog log;
     private final Runnable sync;
     private final ManifestEditor manifestEditor;
@@ -32,10 +33,13 @@ final class WriterChangeSource implements ChangeSource {
     private final BackgroundErrorHandler errorHandler;
     private final StoreLog logger;
 
-    /** {@code published} supplies the highest sequence that is visible to readers. */
+    /**
+     * {@code published} supplies the highest sequence that is visible to readers, {@code assigned} the highest of all.
+     */
     WriterChangeSource(
             ReadPath reads,
             LongSupplier published,
+            LongSupplier assigned,
             ActiveLog log,
             Runnable sync,
             ManifestEditor manifestEditor,
@@ -43,6 +47,7 @@ final class WriterChangeSource implements ChangeSource {
             BackgroundErrorHandler errorHandler) {
         this.reads = reads;
         this.published = published;
+        this.assigned = assigned;
         this.log = log;
         this.sync = sync;
         this.manifestEditor = manifestEditor;
@@ -113,7 +118,7 @@ final class WriterChangeSource implements ChangeSource {
 
     @Override
     public long newest() {
-        return published.getAsLong();
+        return assigned.getAsLong();
     }
 
     @Override

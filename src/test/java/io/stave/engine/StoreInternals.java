@@ -97,6 +97,7 @@ public final class StoreInternals {
                 new WriterChangeSource(
                         parts.reads,
                         published,
+                        parts.writeQueue::lastSequence,
                         parts.log,
                         parts.writeQueue::force,
                         parts.manifestEditor,

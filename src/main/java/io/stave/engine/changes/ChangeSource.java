@@ -37,7 +37,7 @@ public interface ChangeSource {
     /** The version after which no change is missing from any state returned before this call. */
     long from();
 
-    /** The highest version that a consumer can have seen, as far as this store knows. */
+    /** The highest version that may have been assigned, even to a write that is in flight or has failed. */
     long newest();
 
     /** The highest version visible to reads in this process. */
@@ -54,7 +54,7 @@ public interface ChangeSource {
         return condition.getAsBoolean();
     }
 
-    /** Makes all visible writes durable, so that the next state includes them. */
+    /** Waits for the writes in flight and makes all writes durable, so that the next state includes them. */
     void sync();
 
     /** Wakes threads blocked in {@link #await}. */

@@ -96,6 +96,9 @@ public final class StoreChanges implements Changes, WriterHistory {
             throw new ChangesLostException(
                     version, "this store has not reached that version, so it is from another store");
         }
+        if (version > store.source.visible()) {
+            store.source.sync(); // the caller's next read must find the writes that the cursor skips
+        }
         return cursor(start(version), ChangeSearch.MAX_WINDOW);
     }
 
