@@ -43,7 +43,10 @@ public interface Changes {
      */
     String storeId();
 
-    /** {@return the same feed without values, which avoids reading them} */
+    /**
+     * {@return the same feed without values, which avoids reading them} It may not report a corrupt value. While it
+     * catches up with values of more than 4 KiB, {@link Cursor#version()} may advance only once per segment.
+     */
     Changes keysOnly();
 
     /**
@@ -56,7 +59,8 @@ public interface Changes {
     long since();
 
     /**
-     * Opens a cursor after a version, such as that of a snapshot, {@link ReadOnlyStave#version()} or another cursor. A
+     * Opens a cursor after a version, such as that of a snapshot, {@link ReadOnlyStave#version()},
+     * {@link Stats#lastVersion()} or another cursor. It waits for writes up to that version that are still in flight. A
      * bare version cannot reveal that it belongs to a different store, or that the directory was rolled back to an
      * older copy, so use {@link #resume} across restarts. If writes are not synced, call {@link Stave#sync()} before
      * taking the snapshot.

@@ -15,7 +15,6 @@ import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.FileErrors;
 import io.stave.engine.keydir.Fingerprint;
-import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.range.SegmentReplacedException;
 import io.stave.engine.read.ObservedVersion;
@@ -45,7 +44,6 @@ final class ChangeCursor implements Changes.Cursor {
     private final ChangeSearch search;
 
     private final Fingerprint fingerprint = new Fingerprint();
-    private final KeySlice key = new KeySlice();
     private final Location newest = new Location();
 
     private @Nullable Window window;
@@ -222,16 +220,15 @@ final class ChangeCursor implements Changes.Cursor {
     }
 
     private @Nullable Change read(Place place) throws SegmentReplacedException, InterruptedException {
+        Change known = place.change();
+        if (known != null && reads.liveSegments().isUnreplaced(place.segment())) {
+            return isSkipped(place, known.key(), known.deleted()) ? null : known;
+        }
         RecordCursor record = reads.points().record(place.segment(), place.offset(), place.length());
         if (record == null) {
             throw new SegmentReplacedException(place.segment().name());
         }
-        if (record.tombstone() && !deletes) {
-            return null;
-        }
-        store.hash().hash(record.buffer(), record.keyPosition(), record.keyLength(), fingerprint);
-        key.at(record.buffer(), record.keyPosition(), record.keyLength());
-        if (isRedundant(place, record)) {
+        if (isSkipped(place, record.key(), record.tombstone())) {
             return null;
         }
         if (record.tombstone()) {
@@ -251,8 +248,13 @@ final class ChangeCursor implements Changes.Cursor {
         return new Change(record.key(), record.sequence(), false, value, ExpiryClock.instant(record.expiry()));
     }
 
-    /** Whether to skip a record because a newer one for its key will follow. */
-    private boolean isRedundant(Place place, RecordCursor record) {
+    /** Whether to skip a record, because it is an unwanted delete or a newer one for its key will follow. */
+    private boolean isSkipped(Place place, byte[] keyBytes, boolean tombstone) {
+        if (tombstone && !deletes) {
+            return true;
+        }
+        KeyBytes key = KeyBytes.of(keyBytes);
+        store.hash().hash(keyBytes, 0, keyBytes.length, fingerprint);
         boolean present = reads.findWhileOpen(fingerprint.high, fingerprint.low, key, newest);
         if (present && newest.segment == place.segment().handle() && newest.offset == place.offset()) {
             return false;
@@ -267,9 +269,9 @@ final class ChangeCursor implements Changes.Cursor {
             return true;
         }
         // Merges may silently drop deletes up to the baseline, so return only live values from that range.
-        boolean dead = record.sequence() <= baseline
-                && !record.tombstone()
-                && (!present || durable || newestVersion(record) != record.sequence());
+        boolean dead = place.sequence() <= baseline
+                && !tombstone
+                && (!present || durable || newestVersion(keyBytes) != place.sequence());
         if (dead || (durable && catchingUp && !exact)) {
             needsSync |= !durable;
             skipAhead();
@@ -286,9 +288,8 @@ final class ChangeCursor implements Changes.Cursor {
     /**
      * The version of the key's latest record, or 0 if it is absent. Unlike the location, it is stable across merges.
      */
-    private long newestVersion(RecordCursor record) {
-        ObservedVersion observed =
-                reads.points().observe(fingerprint.high, fingerprint.low, KeyBytes.of(record.key()), true);
+    private long newestVersion(byte[] key) {
+        ObservedVersion observed = reads.points().observe(fingerprint.high, fingerprint.low, KeyBytes.of(key), true);
         return observed == null ? 0 : observed.version();
     }
 
@@ -315,7 +316,7 @@ final class ChangeCursor implements Changes.Cursor {
     private @Nullable Change withoutBlob(RecordCursor record, BlobReference blob) throws InterruptedException {
         if (!source.eventually(() -> {
             ensureOpen();
-            return hasExpired(record) || newestVersion(record) != record.sequence();
+            return hasExpired(record) || newestVersion(record.key()) != record.sequence();
         })) {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
@@ -329,7 +330,7 @@ final class ChangeCursor implements Changes.Cursor {
         }
         skipAhead();
         // No later record will report the expiry, so report it here.
-        boolean expired = record.hasExpiry() && newestVersion(record) <= record.sequence();
+        boolean expired = record.hasExpiry() && newestVersion(record.key()) <= record.sequence();
         return expired && deletes ? deletion(record) : null;
     }
 

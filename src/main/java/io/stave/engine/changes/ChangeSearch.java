@@ -1,12 +1,16 @@
 package io.stave.engine.changes;
 
+import io.stave.Change;
 import io.stave.CorruptionException;
 import io.stave.engine.changes.ChangeSource.DurableState;
 import io.stave.engine.changes.ChangeSource.Part;
+import io.stave.engine.common.ExpiryClock;
+import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.range.SegmentReplacedException;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.read.RecordHeads;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -25,7 +29,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Merged segments overlap and are not sorted by sequence, but they consist of long ascending runs. Each segment's
  * hint is therefore read once to split it into {@linkplain Zone zones}: byte ranges, each with its lowest pending
  * sequence. A window scans only the zones that overlap it, and hands back the records that do not fit. A log segment
- * that is unsealed or has many changes is a single zone, read sequentially. Not thread-safe.
+ * that is unsealed or has many changes is a single zone, read sequentially.
+ *
+ * <p>A search for keys alone avoids long values: a sealed segment that consists mostly of them is a single zone, listed
+ * from its hint, and the log is read by a {@link KeyWalk}. Not thread-safe.
  */
 final class ChangeSearch {
 
@@ -34,10 +41,15 @@ final class ChangeSearch {
 
     private static final int MIN_ZONE_BYTES = 16 << 10;
     private static final int MAX_ZONES_PER_SEGMENT = 512;
+
+    /** The maximum size of the keys that a window keeps. The cursor reads the remaining records again. */
+    private static final int MAX_KEY_BYTES = 4 << 20;
+
     private static final long NONE = Long.MAX_VALUE;
 
     private final ReadPath reads;
     private final byte[] prefix;
+    private final boolean keysOnly;
     private final int maxWindow;
 
     /** The initial zone of each segment in the last durable state, by handle. */
@@ -56,6 +68,7 @@ final class ChangeSearch {
     private @Nullable LongHashSet locations;
     private long bound;
     private long batchEnd;
+    private long keyBytes;
 
     /** A byte range of a segment that may hold records which no window has returned yet. */
     private static final class Zone {
@@ -66,6 +79,9 @@ final class ChangeSearch {
 
         /** Whether the zone has every record of a log segment, in order. */
         private boolean sequential;
+
+        /** Whether it is a whole segment that is listed from its hint. */
+        private boolean hinted;
 
         // Lower bounds on the sequences and offsets of the pending records.
         private long lowest = NONE;
@@ -82,8 +98,17 @@ final class ChangeSearch {
         }
     }
 
-    /** The location of a record. */
-    record Place(long sequence, Zone zone, int offset, int length) {
+    /** The location of a record. {@code change} is null unless it spares the cursor reading a long record. */
+    record Place(
+            long sequence,
+            Zone zone,
+            int offset,
+            int length,
+            @Nullable Change change) {
+        private int keyBytes() {
+            return change == null ? 0 : change.key().length;
+        }
+
         Segment segment() {
             return zone.segment.segment();
         }
@@ -108,9 +133,10 @@ final class ChangeSearch {
     /** All records with the prefix up to sequence {@code last}, in ascending order. */
     record Window(List<Place> places, long last, End end) {}
 
-    ChangeSearch(ReadPath reads, byte[] prefix, int maxWindow) {
+    ChangeSearch(ReadPath reads, byte[] prefix, boolean keysOnly, int maxWindow) {
         this.reads = reads;
         this.prefix = prefix;
+        this.keysOnly = keysOnly;
         this.maxWindow = maxWindow;
     }
 
@@ -178,6 +204,7 @@ final class ChangeSearch {
         locations = null;
         bound = NONE;
         batchEnd = 0;
+        keyBytes = 0;
         durable = Math.min(durable, moment.version()); // lower after a rollback
         scanned.stream().filter(zone -> zone.lowest != NONE).forEach(queue::add);
         scanned.clear();
@@ -216,19 +243,25 @@ final class ChangeSearch {
         long zoneBytes = Math.max(MIN_ZONE_BYTES, whole.end / MAX_ZONES_PER_SEGMENT + 1);
         Map<Long, Zone> zones = new HashMap<>();
         long[] wanted = {0};
-        SegmentChanges.Visitor assign = (sequence, offset, length, matches, endsBatch) -> {
-            if (matches && sequence > after) {
-                Zone zone = zones.computeIfAbsent(offset / zoneBytes, unused -> new Zone(whole.segment));
-                zone.pending(sequence, offset);
-                zone.end = Math.max(zone.end, (long) offset + length);
+        long[] entries = {0};
+        SegmentChanges.Visitor assign = (entry, matches, endsBatch) -> {
+            entries[0]++;
+            if (matches && entry.sequence() > after) {
+                Zone zone = zones.computeIfAbsent(entry.offset() / zoneBytes, unused -> new Zone(whole.segment));
+                zone.pending(entry.sequence(), entry.offset());
+                zone.end = Math.max(zone.end, entry.offset() + entry.length());
                 wanted[0]++;
             }
             return true;
         };
-        if (!whole.segment.listHint(assign)) {
+        boolean hasHint = whole.segment.listHint(assign);
+        if (!hasHint) {
             whole.segment.walk(SegmentHeader.LENGTH, whole.end, assign);
         }
-        if (wanted[0] >= maxWindow && whole.segment.isLog()) {
+        if (keysOnly && hasHint && wanted[0] > 0 && RecordHeads.isLong((int) (whole.end / entries[0]))) {
+            whole.hinted = true;
+            queue.add(whole);
+        } else if (wanted[0] >= maxWindow && whole.segment.isLog()) {
             // Read it in full: superseded records, which the hint omits, let windows end at consistent states.
             whole.sequential = true;
             queue.add(whole);
@@ -245,31 +278,54 @@ final class ChangeSearch {
         long from = zone.from;
         zone.lowest = NONE;
         zone.from = NONE;
+        SegmentChanges.Visitor collect = (entry, matches, endsBatch) -> {
+            long sequence = entry.sequence();
+            if (sequence > Math.min(bound, version)) {
+                if (matches || zone.sequential) {
+                    zone.pending(sequence, entry.offset());
+                }
+                return !zone.sequential;
+            }
+            durable = Math.max(durable, sequence);
+            if (endsBatch && zone.sequential) {
+                batchEnd = sequence;
+            }
+            if (matches && sequence > after) {
+                add(new Place(sequence, zone, (int) entry.offset(), entry.length(), keyChange(entry)));
+            }
+            return true;
+        };
         try {
-            zone.segment.walk(from, zone.end, (sequence, offset, length, matches, endsBatch) -> {
-                if (sequence > Math.min(bound, version)) {
-                    if (matches || zone.sequential) {
-                        zone.pending(sequence, offset);
-                    }
-                    return !zone.sequential;
-                }
-                durable = Math.max(durable, sequence);
-                if (endsBatch && zone.sequential) {
-                    batchEnd = sequence;
-                }
-                if (matches && sequence > after) {
-                    add(new Place(sequence, zone, offset, length));
-                }
-                return true;
-            });
+            if (keysOnly && zone.sequential) {
+                zone.segment.walkKeys(from, zone.end, collect);
+            } else if (!zone.hinted || !listHint(zone, collect)) {
+                zone.segment.walk(from, zone.end, collect);
+            }
         } catch (IOException | RuntimeException | Error e) {
             zone.pending(lowest, from);
             throw e;
         }
     }
 
+    /** Returns false, and leaves none of the zone's records in the window, if the hint has become unusable. */
+    private boolean listHint(Zone zone, SegmentChanges.Visitor visitor) {
+        zone.hinted = zone.segment.listHint(visitor);
+        if (!zone.hinted) {
+            places.removeIf(place -> place.zone == zone);
+        }
+        return zone.hinted;
+    }
+
+    private @Nullable Change keyChange(KeyEntry entry) {
+        return keysOnly && RecordHeads.isLong(entry.length()) && keyBytes < MAX_KEY_BYTES
+                ? new Change(
+                        entry.key(), entry.sequence(), entry.tombstone(), null, ExpiryClock.instant(entry.expiry()))
+                : null;
+    }
+
     private void add(Place place) {
         places.add(place);
+        keyBytes += place.keyBytes();
         if (places.size() >= (bound == NONE ? maxWindow : 2 * maxWindow)) {
             trim();
         }
@@ -286,7 +342,9 @@ final class ChangeSearch {
     private void cut(long last) {
         bound = last;
         while (!places.isEmpty() && places.get(places.size() - 1).sequence > last) {
-            places.remove(places.size() - 1).handBack();
+            Place removed = places.remove(places.size() - 1);
+            keyBytes -= removed.keyBytes();
+            removed.handBack();
         }
     }
 

@@ -3,7 +3,6 @@ package io.stave.engine.changes;
 import io.stave.CorruptionException;
 import io.stave.engine.changes.ChangeSource.Part;
 import io.stave.engine.format.segment.KeyEntry;
-import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentWalk;
@@ -25,6 +24,7 @@ final class SegmentChanges {
     private Part part;
     private @Nullable SegmentHeader header;
     private long firstSequence;
+    private @Nullable KeyWalk keyWalk;
 
     /** Receives records. */
     @FunctionalInterface
@@ -35,7 +35,7 @@ final class SegmentChanges {
          * @param matches whether the key has the cursor's prefix
          * @param endsBatch whether the record is known to be a single write or the last of its batch
          */
-        boolean visit(long sequence, int offset, int length, boolean matches, boolean endsBatch);
+        boolean visit(KeyEntry entry, boolean matches, boolean endsBatch);
     }
 
     SegmentChanges(ReadPath reads, byte[] prefix, Part part) {
@@ -73,8 +73,8 @@ final class SegmentChanges {
     /** The sequence of the first record, which {@link Segment#minSequence} only bounds; 0 if there is none. */
     long firstSequence() throws IOException {
         if (firstSequence == 0) {
-            walk(SegmentHeader.LENGTH, part.end(), (sequence, offset, length, matches, endsBatch) -> {
-                firstSequence = sequence;
+            walk(SegmentHeader.LENGTH, part.end(), (entry, matches, endsBatch) -> {
+                firstSequence = entry.sequence();
                 return false;
             });
         }
@@ -83,7 +83,7 @@ final class SegmentChanges {
 
     /** Lists the latest record of each key, in key order. Returns false if the segment has no usable hint. */
     boolean listHint(Visitor visitor) {
-        return part.sealed() && segment().hint().tryRead(entry -> visit(entry, false, visitor));
+        return part.sealed() && segment().hint().tryRead(entry -> visitor.visit(entry, entry.hasPrefix(prefix), false));
     }
 
     /**
@@ -95,25 +95,40 @@ final class SegmentChanges {
     void walk(long from, long end, Visitor visitor) throws IOException {
         SegmentWalk walk = WALK.get();
         walk.open(file(), segment(), from, end);
+        visitAll(walk, walk::next, end, visitor);
+    }
+
+    /** Like {@link #walk}, for a log segment whose values are not needed. */
+    void walkKeys(long from, long end, Visitor visitor) throws IOException {
+        KeyWalk keys = keyWalk == null ? new KeyWalk(reads, segment(), file()) : keyWalk;
+        keyWalk = keys;
+        keys.open(from, end);
+        SegmentWalk walk = WALK.get();
+        visitAll(walk, () -> keys.next(walk), end, visitor);
+    }
+
+    private interface Records {
+        @Nullable
+        KeyEntry next() throws IOException;
+    }
+
+    private void visitAll(SegmentWalk walk, Records records, long end, Visitor visitor) throws IOException {
         try {
-            RecordCursor record = walk.next();
-            while (record != null && visit(record, (record.flags() & RecordFormat.CONTINUES) == 0, visitor)) {
-                record = walk.next();
+            KeyEntry record = records.next();
+            while (record != null
+                    && visitor.visit(
+                            record, record.hasPrefix(prefix), (record.flags() & RecordFormat.CONTINUES) == 0)) {
+                record = records.next();
             }
         } catch (CorruptionException e) {
             long damaged = walk.offset();
-            if (!listHint((sequence, offset, length, matches, endsBatch) ->
-                    offset < damaged || offset >= end || visitor.visit(sequence, offset, length, matches, false))) {
+            if (!listHint((entry, matches, endsBatch) ->
+                    entry.offset() < damaged || entry.offset() >= end || visitor.visit(entry, matches, false))) {
                 throw e;
             }
         } finally {
             walk.close();
         }
-    }
-
-    private boolean visit(KeyEntry entry, boolean endsBatch, Visitor visitor) {
-        return visitor.visit(
-                entry.sequence(), (int) entry.offset(), entry.length(), entry.hasPrefix(prefix), endsBatch);
     }
 
     private SegmentFile file() {

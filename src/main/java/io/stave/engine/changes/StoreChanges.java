@@ -125,7 +125,8 @@ public final class StoreChanges implements Changes, WriterHistory {
     }
 
     ChangeCursor cursor(ResumeToken start, int maxWindow) {
-        return new ChangeCursor(this, store, values, deletes, new ChangeSearch(store.reads, prefix, maxWindow), start);
+        ChangeSearch search = new ChangeSearch(store.reads, prefix, !values, maxWindow);
+        return new ChangeCursor(this, store, values, deletes, search, start);
     }
 
     /** Makes merges retain the tombstones that this feed needs. */
