@@ -249,6 +249,20 @@ final class CacheSpace {
         }
     }
 
+    /** Whether the store has a record for a key. Reads no value, and so does not notice a deadline that has passed. */
+    boolean hasRecord(CacheKey key) {
+        byte[] id = currentId(key);
+        while (!exists(id)) {
+            // A concurrent put of an equal opaque key may have moved the entry to another ID.
+            byte[] moved = currentId(key);
+            if (Arrays.equals(id, moved)) {
+                return false;
+            }
+            id = moved;
+        }
+        return true;
+    }
+
     /** Overlaps the disk reads of entries that are about to be looked up. */
     void prefetch(Collection<CacheKey> wanted) {
         store.prefetch(wanted.stream().map(key -> space.key(key.id())).toList());

@@ -123,8 +123,19 @@ final class JCacheEntries<K, V> {
         return valueOf(lookup(stored));
     }
 
-    /** Decodes the value, so that an entry that a get would miss is not reported as present. */
+    /** Reads the record only if reads extend its life, since it then holds the entry's deadline. */
     boolean contains(CacheKey stored) {
+        return ignoresReads() ? space.hasRecord(stored) : space.find(stored, false) != null;
+    }
+
+    private boolean ignoresReads() {
+        return expiry instanceof EternalExpiryPolicy
+                || expiry instanceof CreatedExpiryPolicy
+                || expiry instanceof ModifiedExpiryPolicy;
+    }
+
+    /** Decodes the value, so that a load replaces an entry that a get would miss. */
+    private boolean isReadable(CacheKey stored) {
         return space.get(stored, configuration.getValueType(), false) != null;
     }
 
@@ -149,10 +160,7 @@ final class JCacheEntries<K, V> {
         } else if (duration.isZero()) {
             return null;
         }
-        boolean ignoresReads = expiry instanceof EternalExpiryPolicy
-                || expiry instanceof CreatedExpiryPolicy
-                || expiry instanceof ModifiedExpiryPolicy;
-        return ignoresReads ? Lifetime.fixed(convert(duration)) : Lifetime.extensible(convert(duration));
+        return ignoresReads() ? Lifetime.fixed(convert(duration)) : Lifetime.extensible(convert(duration));
     }
 
     /** Applies the policy's access expiry to an entry that was read. */
@@ -198,7 +206,7 @@ final class JCacheEntries<K, V> {
         outdatePreloads(stored);
         V before = listeners.isEmpty() ? null : find(stored);
         // The store alone would also count an entry that is past its deadline.
-        boolean existed = space.find(stored, false) != null && space.remove(stored);
+        boolean existed = contains(stored) && space.remove(stored);
         if (existed) {
             statistics.removals.add(begun);
             if (before != null) {
@@ -289,7 +297,7 @@ final class JCacheEntries<K, V> {
     /** Implements {@link Cache#loadAll}. Holds no lock while the loader runs, and skips keys that change meanwhile. */
     void preload(CacheLoader<K, V> source, Map<K, CacheKey> keys, boolean replace) {
         if (!replace) {
-            keys.values().removeIf(this::contains);
+            keys.values().removeIf(this::isReadable);
         }
         long generation = space.generation();
         Preload own = new Preload();
@@ -301,7 +309,7 @@ final class JCacheEntries<K, V> {
                     byte[] encoded = encode(value);
                     boolean unused = space.locks.locked(
                             stored,
-                            () -> (replace || !contains(stored))
+                            () -> (replace || !isReadable(stored))
                                     && own.claim(stored)
                                     && store(key, stored, value, encoded, generation));
                 }
