@@ -10,17 +10,23 @@ import io.stave.CorruptionException;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
+import io.stave.WriteOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that repair makes a store writable again, keeps all intact records and reports what was lost. */
 class RepairTest {
@@ -110,6 +116,55 @@ class RepairTest {
     }
 
     @Test
+    void totalCountsOnlyKeysWhoseNewestValueIsLost() throws IOException {
+        Path store = filled();
+        try (Stave open = Stave.open(store, MANUAL)) {
+            open.put(key(20), value(0));
+        }
+        for (int i : new int[] {20, 77, 150}) {
+            damage(store, i);
+        }
+        assertTrue(CommandResult.of("repair", "--dry-run", store).out().contains("lost in total 2 keys"));
+        assertTrue(CommandResult.of("repair", store).out().contains("lost in total 2 keys"));
+    }
+
+    /** The blobs of overwritten, deleted and expired values are missing too, but nothing needs them. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void keyWhoseBlobIsMissingIsListedAndDeleted(boolean withoutManifest) throws IOException {
+        Path store = directory.resolve("store");
+        byte[] blob = new byte[5_000];
+        try (Stave open = Stave.open(
+                store, MANUAL.blobThreshold(4_096).clock(InstantSource.fixed(Instant.parse("2020-01-01T00:00:00Z"))))) {
+            open.put(key(1), value(1));
+            for (int i = 1; i <= 3; i++) {
+                open.put(key(i), blob);
+            }
+            open.put(key(2), value(2));
+            open.delete(key(3));
+            open.put(key(4), blob, WriteOptions.defaults().timeToLive(Duration.ofDays(1)));
+        }
+        assertEquals(0, CommandResult.of("repair", "--dry-run", store).code());
+        try (var files = Files.newDirectoryStream(store, withoutManifest ? "{*.blob,MANIFEST}" : "*.blob")) {
+            for (Path file : files) {
+                Files.delete(file);
+            }
+        }
+        assertEquals(3, CommandResult.of("repair", "--dry-run", store).code());
+        CommandResult repair = CommandResult.of("repair", store);
+        assertEquals(0, repair.code(), repair.err());
+        assertTrue(
+                repair.out().matches("(?s).*missing blobs.*key-1 +\\w+\\.blob.*lost in total 1 key\\b.*"),
+                repair.out());
+        assertEquals(0, CommandResult.of("verify", store).code());
+        assertTrue(CommandResult.of("repair", store).out().contains("nothing to repair"));
+        try (Stave open = Stave.open(store, MANUAL)) {
+            assertNull(open.get(key(1)));
+            assertArrayEquals(value(2), open.get(key(2)));
+        }
+    }
+
+    @Test
     void corruptStoreWithoutHintsOpensAfterRepair() throws IOException {
         Path store = filled();
         damage(store, 20);
@@ -119,6 +174,7 @@ class RepairTest {
         CommandResult repair = CommandResult.of("repair", store);
         assertEquals(0, repair.code(), repair.err());
         assertTrue(repair.out().contains("no hint lists them"), repair.out());
+        assertTrue(repair.out().contains("0 keys, and unknown keys in 2 segments"), repair.out());
         assertEquals(List.of(20, 150), missing(store));
     }
 

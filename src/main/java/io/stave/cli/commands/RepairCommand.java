@@ -2,6 +2,7 @@ package io.stave.cli.commands;
 
 import io.stave.Options;
 import io.stave.Stave;
+import io.stave.WriteOptions;
 import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.BytesOptions;
 import io.stave.cli.common.KeySpaces;
@@ -16,6 +17,7 @@ import io.stave.cli.terminal.Units;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.HintRebuild;
+import io.stave.engine.repair.KeyRecord;
 import io.stave.engine.repair.Repair;
 import io.stave.engine.repair.RepairPlan;
 import java.io.IOException;
@@ -36,6 +38,8 @@ import picocli.CommandLine.Option;
                     + " the hint names them. A key whose newest record is lost no longer exists afterwards. If no"
                     + " hint names the lost records, an older or deleted value may reappear.",
             "",
+            "A key whose blob file is missing is listed and deleted. The contents of blobs are not read.",
+            "",
             "Lost records are taken from the leftovers of merges, if there are any. Keys that this may bring back"
                     + " after a delete are listed.",
             "",
@@ -43,7 +47,8 @@ import picocli.CommandLine.Option;
                     + " Unusable tables of the keydir image are deleted.",
             "",
             "A torn write left at the end of the log by a crash is not damage: opening the store truncates it. Takes the lock"
-                    + " of the store, and exits with 4 if another process has it open for writing. --dry-run takes no lock, and exits with 3 if there is something to repair.",
+                    + " of the store, and exits with 4 if another process has it open for writing. Exits with 0 after a repair, even if keys were lost."
+                    + " --dry-run takes no lock, and exits with 3 if there is something to repair.",
             ""
         },
         footer = {"", "Examples:", "  stave repair --dry-run my-store", "  stave repair my-store"})
@@ -68,6 +73,8 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
      * @param hints the damaged hints of intact segments
      * @param tables the unusable tables of the keydir image
      * @param unconfirmed the keys that are kept, but may have been deleted
+     * @param blobs the keys that are deleted because their blob is missing, each with the name of that file
+     * @param lostKeys the number of keys whose newest value is known to be lost
      */
     public record Findings(
             String store,
@@ -77,7 +84,9 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
             @Nullable RebuiltManifest manifest,
             List<String> hints,
             List<String> tables,
-            List<ReportedKey> unconfirmed)
+            List<ReportedKey> unconfirmed,
+            List<ReportedKey> blobs,
+            long lostKeys)
             implements HasExitCode {
 
         @Override
@@ -86,7 +95,7 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
         }
 
         boolean isEmpty() {
-            return !usesQuarantine() && hints.isEmpty() && tables.isEmpty();
+            return !usesQuarantine() && hints.isEmpty() && tables.isEmpty() && blobs.isEmpty();
         }
 
         boolean usesQuarantine() {
@@ -133,6 +142,10 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
         // Opening the store proves that it can be opened, and seals the log, which then needs hints too.
         long keys;
         try (Stave store = openForMaintenance(Options.defaults(), progress)) {
+            for (KeyRecord put : plan.losses().blobs()) {
+                // Conditional, since the open may have truncated the record as part of a torn write.
+                long unused = store.delete(put.key(), put.version(), WriteOptions.defaults());
+            }
             keys = store.stats().keys();
         }
         try (HintRebuild hints = HintRebuild.open(store())) {
@@ -162,7 +175,9 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
                         .map(segment -> HintFile.name(segment.id()))
                         .toList(),
                 plan.tables(),
-                ReportedKey.of(plan.unconfirmed(), bytes.form()));
+                ReportedKey.of(plan.unconfirmed(), bytes.form()),
+                ReportedKey.of(plan.losses().blobs(), bytes.form()),
+                plan.losses().keys());
     }
 
     private Findings.Segment segment(Damage damage) {
@@ -215,12 +230,18 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
             }
             keys(segment, printer);
         }
+        if (!found.blobs().isEmpty()) {
+            printer.heading("missing blobs");
+            printer.line("The values of these keys are in files that do not exist, so the repair deletes the keys.");
+            ReportedKey.show(found.blobs(), printer, bytes.form());
+        }
         if (!found.unconfirmed().isEmpty()) {
             printer.heading("unconfirmed keys");
             printer.line("These keys are kept, but may have been deleted: not all later writes are in the files.");
             ReportedKey.show(found.unconfirmed(), printer, bytes.form());
         }
         printer.heading(found.done() ? "repaired" : "a repair would do this; nothing was changed");
+        printer.line("lost in total", total(found));
         String quarantine = Text.safe(found.store()) + "/" + Repair.QUARANTINE;
         if (found.keys() != null) {
             printer.line(style.good(style.tick()) + " the store is writable again, with "
@@ -229,6 +250,19 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
         } else if (found.usesQuarantine()) {
             printer.line("the damaged files would be copied to " + quarantine);
         }
+    }
+
+    private static String total(Findings found) {
+        String total = Units.counted(found.lostKeys(), "key");
+        long unlisted = found.segments().stream()
+                .filter(segment -> segment.records() == null)
+                .count();
+        if (unlisted > 0) {
+            total += ", and unknown keys in " + Units.counted(unlisted, "segment");
+        }
+        boolean warned =
+                found.manifest() != null && !found.manifest().warnings().isEmpty();
+        return warned ? total + "; see also the warnings above" : total;
     }
 
     private static String bytes(Damage.Range range) {

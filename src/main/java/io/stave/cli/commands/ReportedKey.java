@@ -7,7 +7,7 @@ import io.stave.cli.terminal.Units;
 import io.stave.engine.repair.KeyRecord;
 import java.util.List;
 
-/** A key that {@code stave repair} cannot vouch for, and the file in which it has found the value. */
+/** A key that {@code stave repair} cannot vouch for, and the file that has the value. A blob has offset 0. */
 public record ReportedKey(String key, long version, String file, long offset) {
 
     static List<ReportedKey> of(List<KeyRecord> puts, ByteEncoding encoding) {
@@ -21,7 +21,8 @@ public record ReportedKey(String key, long version, String file, long offset) {
             printer.line(
                     "key",
                     KeySpaces.readable(put.key, encoding)
-                            + printer.style().dim("  " + put.file + " at offset " + put.offset));
+                            + printer.style()
+                                    .dim("  " + put.file + (put.offset == 0 ? "" : " at offset " + put.offset)));
         }
         if (keys.size() > RepairCommand.MAX_KEYS_SHOWN) {
             printer.line(

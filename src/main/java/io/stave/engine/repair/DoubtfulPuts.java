@@ -8,13 +8,18 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Collects the puts that may have been deleted by a tombstone which no file has. */
+/**
+ * Collects puts that matter only if they are the newest of their key: those that are lost, or may have been deleted.
+ */
 final class DoubtfulPuts {
 
     private final Map<ByteBuffer, KeyRecord> byKey = new LinkedHashMap<>();
 
     void add(String file, RecordCursor record) {
-        KeyRecord put = new KeyRecord(file, record.offset(), record.sequence(), record.key());
+        add(new KeyRecord(file, record.offset(), record.sequence(), record.key()));
+    }
+
+    void add(KeyRecord put) {
         byKey.merge(ByteBuffer.wrap(put.key()), put, (a, b) -> a.version() > b.version() ? a : b);
     }
 

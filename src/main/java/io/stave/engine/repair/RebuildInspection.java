@@ -81,7 +81,9 @@ final class RebuildInspection {
      * @throws CorruptionException if a segment was renamed or comes from an unrelated store
      */
     static RepairPlan plan(StoreDirectory directory, String reason) throws IOException {
-        return new RebuildInspection(directory, SegmentDiscovery.of(directory).withNewestList()).plan(reason);
+        RepairPlan plan =
+                new RebuildInspection(directory, SegmentDiscovery.of(directory).withNewestList()).plan(reason);
+        return plan.with(Losses.find(directory, plan, Set.of()));
     }
 
     private RepairPlan plan(String reason) throws IOException {
@@ -103,7 +105,7 @@ final class RebuildInspection {
         // A record is not lost if another segment has a copy.
         damages.replaceAll(damage -> damage.withRecords(record -> seen.add(record.version())));
         return complete(
-                new RepairPlan(manifest(), List.copyOf(damages), List.of(), List.of(), null, List.of()),
+                new RepairPlan(manifest(), List.copyOf(damages), List.of(), List.of(), null, List.of(), Losses.NONE),
                 spares,
                 reason);
     }

@@ -7,6 +7,7 @@ import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ReadableFile;
@@ -16,9 +17,11 @@ import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +40,7 @@ final class RepairInspection {
     private final Manifest manifest;
     private final List<Damage> damages = new ArrayList<>();
     private final List<ListedSegment> hints = new ArrayList<>();
+    private final Set<ListedSegment> withoutBlobs = new HashSet<>();
 
     RepairInspection(StoreDirectory directory, Manifest manifest) {
         this.directory = directory;
@@ -70,8 +74,22 @@ final class RepairInspection {
         List<String> tables =
                 List.copyOf(ImageInspection.of(directory).unusable().keySet());
         RepairPlan plan = new RepairPlan(
-                manifest, List.copyOf(inspection.damages), List.copyOf(inspection.hints), tables, null, List.of());
-        return plan.damages().isEmpty() ? plan : inspection.withSpares(plan);
+                manifest,
+                List.copyOf(inspection.damages),
+                List.copyOf(inspection.hints),
+                tables,
+                null,
+                List.of(),
+                Losses.NONE);
+        return inspection.withLosses(plan.damages().isEmpty() ? plan : inspection.withSpares(plan));
+    }
+
+    private RepairPlan withLosses(RepairPlan plan) throws IOException {
+        try {
+            return plan.with(Losses.find(directory, plan, withoutBlobs));
+        } catch (NoSuchFileException e) {
+            return plan; // a writer has deleted a file during a dry run
+        }
     }
 
     private RepairPlan withSpares(RepairPlan plan) throws IOException {
@@ -122,7 +140,9 @@ final class RepairInspection {
     /** Returns a description of the damage in a sealed segment, or null if it is intact. */
     private @Nullable String reason(ListedSegment segment) throws IOException {
         try {
-            check(directory, segment);
+            if (!check(directory, segment)) {
+                withoutBlobs.add(segment);
+            }
             return segment.damaged() ? "it is intact again, but still marked as damaged" : null;
         } catch (CorruptionException e) {
             return describe(e);
@@ -145,15 +165,17 @@ final class RepairInspection {
     }
 
     /**
-     * Verifies an entire sealed segment.
+     * Verifies an entire sealed segment, and returns whether it refers to blobs.
      *
      * @throws CorruptionException if it does not match its MANIFEST entry
      * @throws NoSuchFileException if it is missing
      */
-    static void check(StoreDirectory directory, ListedSegment segment) throws IOException {
+    static boolean check(StoreDirectory directory, ListedSegment segment) throws IOException {
         String name = SegmentNames.segment(segment.id());
         try (ReadableFile file = directory.open(name)) {
-            SegmentVerifier.scan(file, segment, record -> {});
+            boolean[] blobs = {false};
+            SegmentVerifier.scan(file, segment, record -> blobs[0] |= record.kind() == RecordFormat.BLOB);
+            return blobs[0];
         } catch (CorruptionException e) {
             throw new CorruptionException(name, e.offset(), e.expected(), e.actual(), ADVICE, e);
         }

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param tables the file names of the unusable tables of the keydir image
  * @param rebuild null unless the MANIFEST is rebuilt
  * @param unconfirmed the values that are kept, although a delete that no file has may have followed them
+ * @param losses the keys whose values are gone. The caller deletes those with a missing blob once the store opens
  */
 public record RepairPlan(
         Manifest manifest,
@@ -32,24 +33,32 @@ public record RepairPlan(
         List<ListedSegment> hints,
         List<String> tables,
         @Nullable Rebuild rebuild,
-        List<KeyRecord> unconfirmed) {
+        List<KeyRecord> unconfirmed,
+        Losses losses) {
 
     /** Whether there is nothing to repair. */
     public boolean isEmpty() {
-        return !changesSegments() && hints.isEmpty() && tables.isEmpty();
+        return !changesSegments()
+                && hints.isEmpty()
+                && tables.isEmpty()
+                && losses.blobs().isEmpty();
     }
 
-    /** Whether more than hints and tables is repaired. */
+    /** Whether segments or the MANIFEST are replaced. */
     public boolean changesSegments() {
         return !damages.isEmpty() || rebuild != null;
     }
 
     RepairPlan withDamages(List<Damage> all) {
-        return new RepairPlan(manifest, List.copyOf(all), hints, tables, rebuild, unconfirmed);
+        return new RepairPlan(manifest, List.copyOf(all), hints, tables, rebuild, unconfirmed, losses);
     }
 
     RepairPlan with(@Nullable Rebuild newManifest, List<KeyRecord> values) {
-        return new RepairPlan(manifest, damages, hints, tables, newManifest, values);
+        return new RepairPlan(manifest, damages, hints, tables, newManifest, values, losses);
+    }
+
+    RepairPlan with(Losses found) {
+        return new RepairPlan(manifest, damages, hints, tables, rebuild, unconfirmed, found);
     }
 
     /** The lost records that hints name. Tombstones take their place. */
@@ -61,7 +70,14 @@ public record RepairPlan(
 
     /** Visits the records that the repair keeps. {@code visitors} returns the visitor for a file name. */
     void walk(StoreDirectory directory, Function<String, RecordVisitor> visitors) throws IOException {
+        walk(directory, Set.of(), visitors);
+    }
+
+    /** The same without some intact segments. */
+    void walk(StoreDirectory directory, Set<ListedSegment> skipped, Function<String, RecordVisitor> visitors)
+            throws IOException {
         Set<ListedSegment> intact = new LinkedHashSet<>(manifest.segments());
+        intact.removeAll(skipped);
         for (Damage damage : damages) {
             intact.remove(damage.segment());
             if (damage.kept() > 0) {
@@ -114,7 +130,8 @@ public record RepairPlan(
                         .toList(),
                 tables,
                 null,
-                confirmed.isEmpty() ? List.of() : unconfirmed);
+                confirmed.isEmpty() ? List.of() : unconfirmed,
+                losses);
     }
 
     /** The damage descriptions by file name. */
@@ -123,6 +140,7 @@ public record RepairPlan(
         damages.forEach(damage -> reasons.put(damage.file(), damage.reason()));
         hints.forEach(segment -> reasons.put(HintFile.name(segment.id()), "damaged"));
         tables.forEach(table -> reasons.put(table, "unusable"));
+        losses.blobs().forEach(blob -> reasons.put(blob.file(), LogParts.MISSING_FILE));
         return reasons;
     }
 }
