@@ -94,7 +94,7 @@ public final class ChunkedWrite implements AutoCloseable {
     }
 
     private static Outcome outcome(Result result) {
-        return new Outcome(true, -1, List.of(result));
+        return new Outcome(true, -1, List.of(result.withoutValue()));
     }
 
     /** Aborts the upload unless it was committed, and releases its memory. */

@@ -56,19 +56,6 @@ final class PendingReplies {
         return definition.isScript() ? scripts < replies.size() : scripts > 0;
     }
 
-    /** Returns whether a read is in flight, which must not observe later writes. */
-    boolean hasReads() {
-        for (PendingReply<?> reply : replies) {
-            if (reply.isWrite) {
-                return false; // reads after a write go through the write pipeline
-            }
-            if (!reply.done) {
-                return true;
-            }
-        }
-        return false;
-    }
-
     /** Returns the last pending command that may publish messages when it commits, or null. */
     @Nullable
     PendingReply<?> publisher() {

@@ -1,5 +1,6 @@
 package io.stave.server.redis;
 
+import io.stave.server.redis.RedisCommand.Group;
 import io.stave.server.redis.resp.RedisErrors;
 import io.stave.server.redis.resp.Reply;
 import io.stave.server.redis.resp.RespOutput;
@@ -65,13 +66,13 @@ final class PendingReply<T extends @Nullable Object> extends LoopCompletion
 
     private void set(@Nullable T value, @Nullable Throwable thrown) {
         long size = ResultSizes.bytes(value);
-        if (connection.share().tryReserve(size)) {
+        if (connection.share().tryReserveResult(size)) {
             reservedBytes = size;
             isLarge = ResultSizes.isLarge(value, size);
             result = value;
             failure = thrown;
         } else {
-            failure = ResultSizes.noMemory(definition);
+            failure = ResultSizes.noMemory(definition.group == Group.READ || definition.group == Group.READ_ALL);
         }
     }
 
@@ -86,9 +87,10 @@ final class PendingReply<T extends @Nullable Object> extends LoopCompletion
         deliver();
     }
 
-    /** Accepts a point read's result on the event loop, and takes over the memory reserved for it. */
+    /** Accepts the result on the event loop, and takes over the memory reserved for it. */
     void complete(@Nullable T value, @Nullable Throwable thrown, long reserved) {
         reservedBytes = reserved;
+        isLarge = ResultSizes.isLarge(value, reserved);
         result = value;
         failure = thrown;
         deliver();
@@ -101,7 +103,7 @@ final class PendingReply<T extends @Nullable Object> extends LoopCompletion
 
     void write(RespOutput out) {
         if (failure == null) {
-            out.write(reply, result);
+            out.write(reply, result, reservedBytes);
         } else {
             out.error(RedisErrors.line(failure));
         }

@@ -14,8 +14,10 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,10 +48,22 @@ final class PipelineBatch extends LoopCompletion implements BiConsumer<@Nullable
     private @Nullable Outcome outcome;
     private @Nullable Throwable failure;
 
-    private long size;
+    /** Replaces the outcome if that did not fit: for each reply, the size of its part and what could be kept. */
+    private Part @Nullable [] parts;
 
-    /** Request memory reserved for the outcome; -1 if the reservation failed and the outcome was dropped. */
+    /** Request memory reserved for the results, until their replies take it over. */
     private long reservedBytes;
+
+    /** For a repeated read, the size of the result that was dropped. */
+    private long awaitedBytes;
+
+    private boolean hasReads;
+
+    /** The number of replies up to the last one that writes. The reads after them can be repeated. */
+    private int unrepeatable;
+
+    /** The results of one reply; {@code outcome} is null if they were dropped. */
+    private record Part(@Nullable Outcome outcome, long bytes) {}
 
     PipelineBatch(RedisConnection connection, WritePipeline writes) {
         super(connection);
@@ -67,7 +81,7 @@ final class PipelineBatch extends LoopCompletion implements BiConsumer<@Nullable
     }
 
     boolean onlyReads() {
-        return commands.stream().allMatch(Command.Get.class::isInstance);
+        return unrepeatable == 0;
     }
 
     /** Returns the approximate memory held. */
@@ -90,6 +104,11 @@ final class PipelineBatch extends LoopCompletion implements BiConsumer<@Nullable
     }
 
     private void count(Command command) {
+        if (command instanceof Command.Get) {
+            hasReads = true;
+        } else {
+            unrepeatable = replies.size() + 1;
+        }
         boolean isUpdate = command.isPartialUpdate() || command instanceof Command.SetExpiry;
         if (isUpdate && updated != null && updated.contains(command.key())) {
             return; // Shares the copy made by the first update.
@@ -109,21 +128,76 @@ final class PipelineBatch extends LoopCompletion implements BiConsumer<@Nullable
         replies.add(reply);
     }
 
+    private int start(int reply) {
+        return reply == 0 ? 0 : ends[reply - 1];
+    }
+
+    private List<Command> commandsOf(int reply) {
+        return commands.subList(start(reply), ends[reply]);
+    }
+
+    private boolean reads(int reply) {
+        return hasReads && commandsOf(reply).stream().anyMatch(Command.Get.class::isInstance);
+    }
+
+    private boolean writes(int reply) {
+        return !commandsOf(reply).stream().allMatch(Command.Get.class::isInstance);
+    }
+
+    /** Returns the number of replies that read, and that write or precede a write. */
+    int unrepeatableReads() {
+        int count = 0;
+        for (int i = 0; hasReads && i < unrepeatable; i++) {
+            count += reads(i) ? 1 : 0;
+        }
+        return count;
+    }
+
+    long awaitedBytes() {
+        return awaitedBytes;
+    }
+
+    /** Takes over memory that was reserved for its results. Call before it starts. */
+    void addReserved(long bytes) {
+        reservedBytes += bytes;
+    }
+
+    /** Returns the commands before the first write that follows a read, and passes on the others, if any. */
+    PipelineBatch cutBeforeWrite(Consumer<PipelineBatch> rest) {
+        boolean afterRead = false;
+        for (int i = 0; i < unrepeatable; i++) {
+            if (afterRead && writes(i)) {
+                rest.accept(slice(i, replies.size()));
+                return slice(0, i);
+            }
+            afterRead |= reads(i);
+        }
+        return this;
+    }
+
+    private PipelineBatch slice(int from, int to) {
+        PipelineBatch slice = new PipelineBatch(connection, writes);
+        for (int i = from; i < to; i++) {
+            slice.add(replies.get(i), commandsOf(i));
+        }
+        return slice;
+    }
+
     /** Splits the batch by shard, preserving order. Returns just this batch if the store is not sharded. */
     List<PipelineBatch> splitByShard(KeyValueService service) {
         if (!service.isSharded() || replies.size() == 1) {
             return List.of(this);
         }
-        Map<Integer, PipelineBatch> parts = new LinkedHashMap<>();
+        Map<Integer, PipelineBatch> shards = new LinkedHashMap<>();
         int first = 0;
         for (int i = 0; i < replies.size(); i++) {
             // A reply without commands can go to any shard.
             int shard = first == ends[i] ? 0 : service.shard(commands.get(first).key());
-            parts.computeIfAbsent(shard, unused -> new PipelineBatch(connection, writes))
+            shards.computeIfAbsent(shard, unused -> new PipelineBatch(connection, writes))
                     .add(replies.get(i), commands.subList(first, ends[i]));
             first = ends[i];
         }
-        return List.copyOf(parts.values());
+        return List.copyOf(shards.values());
     }
 
     void start() {
@@ -133,11 +207,53 @@ final class PipelineBatch extends LoopCompletion implements BiConsumer<@Nullable
 
     @Override
     public void accept(@Nullable Outcome result, @Nullable Throwable thrown) {
-        size = ResultSizes.bytes(result);
-        reservedBytes = connection.share().tryReserve(size) ? size : -1;
-        outcome = reservedBytes < 0 ? null : result;
         failure = thrown;
+        long missing = ResultSizes.bytes(result) - reservedBytes;
+        if (result == null || missing <= 0) {
+            outcome = result;
+        } else if (writes.hasSpare(missing) && connection.share().tryReserve(missing)) {
+            reservedBytes += missing;
+            outcome = result;
+        } else {
+            parts = keepWhatFits(result);
+        }
         connection.enqueue(this);
+    }
+
+    /** Reads take effect in command order, so once one is dropped to be repeated, all later ones are too. */
+    private Part[] keepWhatFits(Outcome whole) {
+        Part[] kept = new Part[replies.size()];
+        long unassigned = reservedBytes;
+        boolean repeats = false;
+        for (int i = 0; i < kept.length; i++) {
+            Outcome own = withoutUnusedValues(whole, i);
+            long bytes = ResultSizes.bytes(own);
+            long missing = Math.max(0, bytes - unassigned);
+            boolean fits = !repeats
+                    && (i < unrepeatable || writes.hasSpare(missing))
+                    && connection.share().tryReserveResult(missing);
+            if (fits) {
+                reservedBytes += missing;
+                unassigned += missing - bytes;
+            }
+            repeats = !fits && i >= unrepeatable;
+            kept[i] = new Part(fits ? own : null, bytes);
+        }
+        return kept;
+    }
+
+    /** A conditional write returns the value that it has found, which no Redis reply includes. */
+    private Outcome withoutUnusedValues(Outcome whole, int reply) {
+        List<Result> results = new ArrayList<>();
+        for (int i = start(reply); i < ends[reply]; i++) {
+            Command command = commands.get(i);
+            Result result = whole.results().get(i);
+            boolean unused = command instanceof Command.Put
+                    || command instanceof Command.Delete
+                    || command instanceof Command.SetExpiry;
+            results.add(unused ? result.withoutValue() : result);
+        }
+        return new Outcome(true, -1, results);
     }
 
     /** Abandons a read-only batch whose client has disconnected. */
@@ -145,35 +261,61 @@ final class PipelineBatch extends LoopCompletion implements BiConsumer<@Nullable
         writes.dropped();
     }
 
+    /** Fails a repeated read for which no memory has become free. */
+    void refuse() {
+        replies.forEach(reply -> reply.complete(null, ResultSizes.noMemory(true)));
+    }
+
     @Override
     void deliver() {
-        connection.share().release(Math.max(0, reservedBytes)); // each reply reserves its own part
-        boolean again = failure != null && replies.size() > 1 && RedisErrors.mayBeCausedByOneCommand(failure);
-        // The combined values may have been too large.
-        writes.read(again ? Value.CHUNK_LENGTH : size / Math.max(1, commands.size()));
-        int first = 0;
-        for (int i = 0; i < replies.size(); i++) {
-            PendingReply<Outcome> reply = replies.get(i);
-            if (again) {
-                PipelineBatch alone = new PipelineBatch(connection, writes);
-                alone.add(reply, commands.subList(first, ends[i]));
-                writes.retry(alone);
-            } else if (reservedBytes < 0) {
-                reply.complete(null, ResultSizes.noMemory(reply.definition));
-            } else {
-                reply.complete(outcome == null ? null : part(outcome, first, ends[i]), failure);
+        if (failure == null) {
+            deliverResults();
+        } else if (replies.size() > 1 && RedisErrors.mayBeCausedByOneCommand(failure)) {
+            writes.read(Value.CHUNK_LENGTH); // the combined values may have been too large
+            for (int i = replies.size() - 1; i >= 0; i--) {
+                writes.retryFirst(slice(i, i + 1));
             }
-            first = ends[i];
+        } else {
+            writes.read(0);
+            replies.forEach(reply -> reply.complete(null, failure));
         }
+        connection.share().release(reservedBytes);
         writes.ended(this);
         writes.send();
     }
 
-    private static Outcome part(Outcome whole, int from, int to) {
-        List<Result> results = whole.results();
-        if (results.size() == to - from) {
-            return whole;
+    private void deliverResults() {
+        long total = 0;
+        long largest = 0;
+        for (int i = replies.size() - 1; i >= 0; i--) {
+            Part part = parts == null ? part(Objects.requireNonNull(outcome), i) : parts[i];
+            total += part.bytes;
+            largest = Math.max(largest, part.bytes);
+            if (part.outcome != null) {
+                reservedBytes -= part.bytes;
+                replies.get(i).complete(part.outcome, null, part.bytes);
+            } else if (i < unrepeatable) {
+                replies.get(i).complete(null, ResultSizes.noMemory(!writes(i)));
+            } else {
+                PipelineBatch again = slice(i, i + 1);
+                again.awaitedBytes = part.bytes;
+                writes.retryFirst(again);
+                connection.replies().pending().setBarrier();
+            }
         }
-        return new Outcome(true, -1, to - from == 1 ? List.of(results.get(from)) : results.subList(from, to));
+        writes.read(total / Math.max(1, commands.size()));
+        if (hasReads) {
+            writes.largestResult(largest);
+        }
+    }
+
+    private Part part(Outcome whole, int reply) {
+        List<Result> results = whole.results();
+        int from = start(reply);
+        int to = ends[reply];
+        Outcome own = results.size() == to - from
+                ? whole
+                : new Outcome(true, -1, to - from == 1 ? List.of(results.get(from)) : results.subList(from, to));
+        return new Part(own, ResultSizes.bytes(own));
     }
 }

@@ -288,8 +288,8 @@ public class RedisSession {
             if (transaction == null) {
                 Consistency level = consistency;
                 replies()
-                        .await(
-                                made.thenCompose(all ->
+                        .awaitOrRepeat(
+                                () -> made.thenCompose(all ->
                                         service().execute(new ServiceTransaction(all, List.of(), false, null), level)),
                                 cost,
                                 replyWriter);
@@ -316,12 +316,9 @@ public class RedisSession {
             CommandArgs own = connection().detachWords();
             Namespace chosen = namespace;
             Consistency level = consistency;
+            CompletableFuture<List<Command>> made = offload(() -> commands.apply(own, chosen));
             replies()
-                    .await(
-                            offload(() -> commands.apply(own, chosen))
-                                    .thenCompose(all -> service().executeEach(all, level)),
-                            cost,
-                            replyWriter);
+                    .awaitOrRepeat(() -> made.thenCompose(all -> service().executeEach(all, level)), cost, replyWriter);
         }
     }
 

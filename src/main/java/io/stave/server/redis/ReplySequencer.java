@@ -17,6 +17,7 @@ import io.stave.server.util.MemoryBudget.Share;
 import io.stave.server.util.ServerContext;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,8 +79,9 @@ public final class ReplySequencer {
         this.context = context;
         this.share = share;
         this.sender = new ReplySender(context);
-        this.reads = new ReadPipeline(connection, pending, shared.memory(), context.executor());
-        this.writes = new WritePipeline(connection, frontEnd.rewrites());
+        MemoryWait wait = new MemoryWait(connection, shared.memory(), context.executor());
+        this.reads = new ReadPipeline(connection, pending, shared.memory(), wait);
+        this.writes = new WritePipeline(connection, frontEnd.rewrites(), shared.memory(), wait);
         this.calls = new ScriptPipeline(connection);
         this.definition = frontEnd.verbs().unknown();
     }
@@ -120,7 +122,7 @@ public final class ReplySequencer {
     private <T extends @Nullable Object> void replyNow(Reply<T> replyWriter, @Nullable T result) {
         RespOutput out = frontEnd.output();
         int place = out.length();
-        out.write(replyWriter, result);
+        out.write(replyWriter, result, ResultSizes.bytes(result));
         frontEnd.tally().add(definition, began, !out.isError(place), connection);
         written(out, place, silent);
     }
@@ -142,7 +144,8 @@ public final class ReplySequencer {
                 || !replyToRead(replyWriter, value.join())) {
             Reply<@Nullable Value> later = (found, out) -> writeRead(replyWriter, found, out);
             long estimate = pendingBytes(value);
-            reads.add(add(later, false, cost + estimate), estimate, key, consistency, value);
+            reads.add(add(later, false, cost + estimate), estimate, value, () -> shared.service()
+                    .get(key, consistency));
         }
     }
 
@@ -203,6 +206,18 @@ public final class ReplySequencer {
         PendingReply<T> reply = add(replyWriter, true, bytes);
         pending.setBarrier();
         var unused = future.whenComplete(reply);
+    }
+
+    /** Like {@link #await}, but repeats a read whose result finds no memory. No other command may be pending. */
+    void awaitOrRepeat(Supplier<CompletableFuture<Outcome>> request, long bytes, Reply<Outcome> replyWriter) {
+        CompletableFuture<Outcome> result = request.get();
+        if (definition.group == RedisCommand.Group.READ) {
+            PendingReply<Outcome> reply = add(replyWriter, false, bytes);
+            pending.setBarrier();
+            reads.add(reply, 0, result, request);
+        } else {
+            await(result, bytes, replyWriter);
+        }
     }
 
     private <T extends @Nullable Object> PendingReply<T> add(Reply<T> replyWriter, boolean isWrite, long bytes) {
@@ -306,7 +321,7 @@ public final class ReplySequencer {
         sender.send(out);
     }
 
-    /** Called when the channel becomes writable again. */
+    /** Called when the channel becomes writable again, or a wait for memory is to continue. */
     void resume() {
         if (streamedReply != null) {
             streamedReply.resume();
@@ -439,7 +454,7 @@ public final class ReplySequencer {
      * connection has closed.
      */
     boolean mayWrite() {
-        return closed || (context.channel().isWritable() && !pending.hasReads());
+        return closed || (context.channel().isWritable() && reads.isEmpty());
     }
 
     /** Called when the connection closes. */

@@ -1,6 +1,5 @@
 package io.stave.server.redis;
 
-import io.stave.server.redis.RedisCommand.Group;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.service.KeyValueService.Item;
 import io.stave.server.service.KeyValueService.Page;
@@ -58,9 +57,9 @@ public final class ResultSizes {
     }
 
     /** Returns the error for a command that executed, but whose result does not fit in memory. */
-    static ReplyException noMemory(RedisCommand definition) {
+    static ReplyException noMemory(boolean onlyReads) {
         return new ReplyException(
-                definition.group == Group.READ || definition.group == Group.READ_ALL
+                onlyReads
                         ? "TRYAGAIN not enough memory for the reply now"
                         : "ERR not enough memory for the reply; writes by the same command have taken effect");
     }

@@ -4,6 +4,8 @@ import io.stave.server.service.Command;
 import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
+import io.stave.server.service.Value;
+import io.stave.server.util.MemoryBudget;
 import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -12,11 +14,16 @@ import org.jspecify.annotations.Nullable;
  * Sends a connection's writes to the service, one batch at a time. Writes that arrive while a batch is in flight join
  * the next one, which preserves their order even if some are rejected, and makes pipelining cheap. In a sharded cluster
  * each batch is split by shard.
+ *
+ * <p>A read whose result finds no memory waits and is repeated, which is possible only if its batch has no later write.
+ * Memory for the other reads is therefore reserved in advance, and if there is none, the batch ends before that write.
  */
 final class WritePipeline {
 
     private final RedisConnection connection;
     private final ValueLoadLimiter rewrites;
+    private final MemoryBudget memory;
+    private final MemoryWait wait;
 
     /** Commands to resubmit individually, ahead of all later ones. */
     private final ArrayDeque<PipelineBatch> retries = new ArrayDeque<>(1);
@@ -28,13 +35,19 @@ final class WritePipeline {
     private int inFlight;
 
     private boolean sending;
+    private boolean closed;
 
     /** The average value length in the most recent batch result. */
     private long averageReadLength;
 
-    WritePipeline(RedisConnection connection, ValueLoadLimiter rewrites) {
+    /** The expected size of a read's result: that of the largest recent one, halved with each batch that reads. */
+    private long expectedResultBytes = Value.CHUNK_LENGTH;
+
+    WritePipeline(RedisConnection connection, ValueLoadLimiter rewrites, MemoryBudget memory, MemoryWait wait) {
         this.connection = connection;
         this.rewrites = rewrites;
+        this.memory = memory;
+        this.wait = wait;
     }
 
     private PipelineBatch gathering() {
@@ -85,6 +98,7 @@ final class WritePipeline {
             for (PipelineBatch next = next(); next != null; next = next()) {
                 List<PipelineBatch> parts = next.splitByShard(connection.service());
                 inFlight = parts.size();
+                parts.forEach(this::reserveExpected);
                 parts.forEach(rewrites::start);
             }
         } finally {
@@ -96,12 +110,58 @@ final class WritePipeline {
         if (inFlight > 0 || !connection.replies().mayWrite()) {
             return null;
         }
-        PipelineBatch next = retries.poll();
-        return next == null ? gathering.poll() : next;
+        while (!retries.isEmpty()) {
+            MemoryWait.Status status = reserveForRetry(retries.element());
+            if (status == MemoryWait.Status.PAUSED) {
+                return null;
+            }
+            PipelineBatch retry = retries.remove();
+            if (status == MemoryWait.Status.RESERVED) {
+                return retry;
+            }
+            retry.refuse();
+            if (retries.isEmpty()) {
+                wait.reset();
+            }
+        }
+        PipelineBatch next = gathering.poll();
+        return next == null || hasSpare(expectedBytes(next)) ? next : next.cutBeforeWrite(gathering::addFirst);
+    }
+
+    private MemoryWait.Status reserveForRetry(PipelineBatch retry) {
+        long bytes = retry.awaitedBytes();
+        if (bytes == 0) {
+            return MemoryWait.Status.RESERVED;
+        }
+        MemoryWait.Status status = wait.isPaused() ? MemoryWait.Status.PAUSED : wait.reserve(bytes);
+        if (status == MemoryWait.Status.RESERVED) {
+            retry.addReserved(bytes);
+        }
+        return status;
+    }
+
+    /** The memory for the reads that could not be repeated. Small results need none, since they are never refused. */
+    private long expectedBytes(PipelineBatch batch) {
+        return closed || expectedResultBytes <= MemoryBudget.UNCOUNTED
+                ? 0
+                : expectedResultBytes * batch.unrepeatableReads();
+    }
+
+    private void reserveExpected(PipelineBatch batch) {
+        long bytes = expectedBytes(batch);
+        if (bytes > 0 && hasSpare(bytes) && connection.share().tryReserve(bytes)) {
+            batch.addReserved(bytes);
+        }
+    }
+
+    /** Whether there is room for results that could be read again instead. Thread-safe. */
+    boolean hasSpare(long bytes) {
+        return bytes <= MemoryBudget.SMALL || memory.hasSpare(bytes);
     }
 
     /** Handles a disconnect: read-only batches are dropped, and writes still take effect. */
     void close() {
+        closed = true;
         gathering.removeIf(PipelineBatch::onlyReads);
         retries.removeIf(PipelineBatch::onlyReads);
         send();
@@ -115,8 +175,16 @@ final class WritePipeline {
         averageReadLength = length;
     }
 
-    void retry(PipelineBatch batch) {
-        retries.add(batch);
+    /** Records the size of the largest result of a batch that reads. */
+    void largestResult(long bytes) {
+        expectedResultBytes = Math.max(bytes, expectedResultBytes / 2);
+    }
+
+    /** Resubmits a command before all others. */
+    void retryFirst(PipelineBatch batch) {
+        if (!closed || !batch.onlyReads()) {
+            retries.addFirst(batch);
+        }
     }
 
     /** Called when a batch is abandoned before being submitted. */

@@ -102,6 +102,11 @@ public final class MemoryBudget {
         return reserved.get() + bytes <= limit / 2;
     }
 
+    /** Charges bytes that belong to no connection and cannot be refused. The caller must release them. */
+    public void add(long bytes) {
+        reserved.addAndGet(bytes);
+    }
+
     /** Releases reserved bytes. */
     public void release(long bytes) {
         reserved.addAndGet(-bytes);
@@ -154,6 +159,18 @@ public final class MemoryBudget {
         public synchronized boolean tryReserve(long bytes) {
             if (closed || (bytes > 0 && held + heldInBlocks + bytes > currentLimit())) {
                 return false;
+            }
+            add(bytes);
+            return true;
+        }
+
+        /**
+         * {@return whether the bytes of one result were reserved} A small one always is, since a connection's limit
+         * also bounds the number of its requests in flight.
+         */
+        public boolean tryReserveResult(long bytes) {
+            if (bytes > UNCOUNTED) {
+                return tryReserve(bytes);
             }
             add(bytes);
             return true;

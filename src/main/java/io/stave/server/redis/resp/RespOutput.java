@@ -20,6 +20,9 @@ public final class RespOutput {
     private static final int MAX_LENGTH = Integer.MAX_VALUE - 8;
     private static final int MAX_NUMBER_LENGTH = 20;
 
+    /** A reply is assumed to be 1/N longer than its values. */
+    private static final int FRAMING_DIVISOR = 8;
+
     private static final byte[] OK = "+OK\r\n".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] QUEUED = "+QUEUED\r\n".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] NULL = "_\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -42,6 +45,9 @@ public final class RespOutput {
 
     /** Request memory reserved for the buffer. */
     private long reservedBytes;
+
+    /** The capacity that is granted even without memory, while a result is written whose own memory is reserved. */
+    private long grantedCapacity;
 
     /**
      * Creates a buffer of the default size.
@@ -131,6 +137,19 @@ public final class RespOutput {
         }
     }
 
+    /**
+     * Writes the reply for a result that holds {@code resultBytes} of the request memory. It is not refused the buffer
+     * that it needs, because its own memory is about to be released.
+     */
+    public <T extends @Nullable Object> void write(Reply<T> replyWriter, @Nullable T result, long resultBytes) {
+        grantedCapacity = length + resultBytes + resultBytes / FRAMING_DIVISOR + MemoryBudget.UNCOUNTED;
+        try {
+            write(replyWriter, result);
+        } finally {
+            grantedCapacity = 0;
+        }
+    }
+
     private void ensureCapacity(int more) {
         if (bytes.length - length < more) {
             long wanted = (long) length + more;
@@ -140,8 +159,12 @@ public final class RespOutput {
             int longer = (int) Math.min(MAX_LENGTH, Math.max(wanted, 2L * bytes.length));
             if (longer > MAX_RETAINED_CAPACITY) {
                 if (!memory.tryReserve(longer - reservedBytes)) {
-                    throw new ReplyException("ERR not enough memory for the reply; request less data at a time. "
-                            + "Writes in the same transaction have taken effect");
+                    if (wanted > grantedCapacity) {
+                        throw new ReplyException("ERR not enough memory for the reply; request less data at a time. "
+                                + "Writes in the same transaction have taken effect");
+                    }
+                    longer = (int) Math.min(MAX_LENGTH, grantedCapacity);
+                    memory.add(longer - reservedBytes);
                 }
                 reservedBytes = longer;
             }
