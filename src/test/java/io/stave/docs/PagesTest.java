@@ -297,7 +297,9 @@ class PagesTest {
         for (Class<?> options : List.of(Options.class, WriteOptions.class, MergePolicy.class)) {
             for (Method method : options.getMethods()) {
                 String name = "`" + options.getSimpleName() + "." + method.getName() + "`";
-                boolean setter = method.getParameterCount() > 0 && method.getReturnType() == options && !method.isAnnotationPresent(Deprecated.class);
+                boolean setter = method.getParameterCount() > 0
+                        && method.getReturnType() == options
+                        && !method.isAnnotationPresent(Deprecated.class);
                 assertTrue(!setter || guide.contains(name), "the guide does not say what " + name + " does");
             }
         }

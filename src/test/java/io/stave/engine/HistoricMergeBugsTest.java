@@ -45,20 +45,19 @@ class HistoricMergeBugsTest extends HistoricBugs {
         assertNull(store.get(key("k")));
     }
 
-    /** Bug 2, bitcask f472b88: a tombstone was skipped as obsolete because a newer put had followed it. */
+    /** Bug 2, bitcask f472b88: a tombstone was dropped for a newer put, and nothing took over from it. */
     @Test
-    void bug02OverwrittenTombstoneStillHidesOlderPut() {
+    void bug02OlderPutStaysHiddenAfterItsTombstoneIsSuperseded() {
         store.put(key("k"), new byte[50]); // segment 1
         fill("f1");
         store.delete(key("k")); // segment 3
         fill("f2");
         store.put(key("k"), new byte[60]); // segment 5
         fill("f3");
-        MergeReport report = store.merge(List.of(3L));
-        assertEquals(1, report.tombstonesKept());
-        store.delete(key("k")); // segment 8
+        assertEquals(1, store.merge(List.of(3L)).tombstonesDropped());
+        store.delete(key("k")); // segment 7
         fill("f4");
-        store.merge(List.of(5L, 8L));
+        assertEquals(1, store.merge(List.of(5L, 7L)).tombstonesKept());
         assertNull(store.get(key("k")));
         reopen();
         assertNull(store.get(key("k")));

@@ -60,7 +60,7 @@ class RulesCrashIT {
                 RULE bug: merges drop records
                 # every: 1
                 # expect: StoreIOException from MERGE
-                CLASS io.stave.engine.merge.MergeWorker
+                CLASS io.stave.engine.merge.MergeJob
                 METHOD append
                 IF TRUE
                 DO RETURN

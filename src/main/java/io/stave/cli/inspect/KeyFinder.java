@@ -220,11 +220,9 @@ final class KeyFinder {
                     hint.read(this::offer); // formats 1 and 2 have no index
                     return;
                 }
-                for (int run = 0; run < sorted.runs(); run++) {
-                    HintCursor entry = sorted.iterator(run).seek(key, key, false);
-                    if (entry != null) {
-                        offer(entry);
-                    }
+                HintCursor entry = sorted.find(key);
+                if (entry != null) {
+                    offer(entry);
                 }
             } catch (BadHintException e) {
                 hint.read(this::offer); // throws again unless the damage is in the index

@@ -8,7 +8,7 @@ import java.util.function.DoubleConsumer;
 import java.util.function.LongConsumer;
 
 /**
- * The state shared by all threads of a merge round. Thread-safe.
+ * The parameters of a merge round.
  *
  * @param now values that expire at or before this time, in epoch milliseconds, are dropped
  * @param retainAfter deletes and expired values with a higher sequence are retained for the change feed

@@ -46,9 +46,9 @@ final class MergeCounters {
             inputs.add(input.id());
             bytesRead += input.length();
         }
-        for (ListedSegment made : round.outputs()) {
-            outputs.add(made.id());
-            bytesWritten += made.length();
+        for (ListedSegment output : round.outputs()) {
+            outputs.add(output.id());
+            bytesWritten += output.length();
         }
         recordsCopied += round.recordsCopied();
         recordsDropped += round.recordsDropped();

@@ -1,27 +1,30 @@
 package io.stave.engine.merge;
 
 import io.stave.CorruptionException;
-import io.stave.StoreIOException;
-import io.stave.engine.common.Parallel;
 import io.stave.engine.disk.MergeSpace;
+import io.stave.engine.format.compression.Dictionary;
+import io.stave.engine.format.hint.HintBatch;
 import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.hint.HintSorter;
+import io.stave.engine.format.hint.HintVisitor;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.KeyEntry;
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentNames;
-import io.stave.engine.io.ForceFailedException;
+import io.stave.engine.io.FileWindow;
+import io.stave.engine.io.MappedFile;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CancellationException;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.ToLongFunction;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
+import org.agrona.collections.IntHashSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,20 +32,29 @@ import org.jspecify.annotations.Nullable;
  * tombstones that may still shadow something; an expired put may also become a tombstone. The outputs are fsynced and
  * have hints, but are not in the MANIFEST yet, and {@link #discard} deletes them.
  *
- * <p>A single {@link MergeWorker} normally does the copying. Several run in parallel while writers are throttled.
+ * <p>The round works in batches of hint entries, which bound its heap. A background round usually needs just one.
+ *
+ * <pre>
+ *   hints --&gt; SurvivorSelector --&gt; batch in key order --&gt; TombstoneRule --&gt; one run of each output's hint
+ *               |                                               |
+ *             keydir                                        FileOrder --&gt; InputReader --&gt; MergeOutput
+ * </pre>
+ *
+ * Only the puts that are copied are read from the inputs. Not thread-safe.
  */
 final class MergeJob {
 
-    /** The name of the helper threads. */
-    private static final String THREAD = "stave-merge-helper";
+    /** The length of a batch's entries. It exceeds a run of a log segment's hint, so that several usually fit. */
+    static final int MAX_BATCH_BYTES = HintSorter.MAX_BYTES / 4 * 5;
 
-    /** With several threads an output may be 1/N longer, because the work is not split evenly. */
-    private static final int IMBALANCE_DIVISOR = 3;
+    /** The same limit in output lengths, which keeps the heap small if the segments are. */
+    private static final int MAX_BATCH_OUTPUTS = 4;
 
     private final MergeContext context;
     private final List<Segment> inputs;
-    private final List<Segment> live;
-    private final int threads;
+    private final MergeProgress progress;
+    private final TombstoneRule rule;
+    private final InputReader reader;
 
     /**
      * The maximum length of an output. It is at least that of the longest input, which a large batch may have extended;
@@ -50,61 +62,244 @@ final class MergeJob {
      */
     private final long outputLength;
 
-    /**
-     * The inputs whose tombstones the rule considers. Initially those known to have any: tombstones that a hint omits
-     * are discovered only while copying.
-     */
-    private final Set<Segment> shown = ConcurrentHashMap.newKeySet();
+    /** Until it is copied, an entry identifies its segment by the index in {@link #inputs}, and then by handle. */
+    private final HintBatch batch = new HintBatch();
 
-    private TombstoneRule tombstones;
-    private List<MergeWorker> workers = List.of();
+    private int batches;
 
-    /** Set when a worker fails, to stop the others. */
-    private volatile boolean broken;
+    /** Where each input would start if they were concatenated in the order of copying. */
+    private final long[] starts;
+
+    /** Upper bounds on what is left to copy: of the inputs that are not fully selected, and of the batch. */
+    private long unselectedBytes;
+
+    private long batchBytes;
+
+    private final List<Long> created = new ArrayList<>();
+    private final List<MergeOutput.Finished> outputs = new ArrayList<>();
+    private @Nullable MergeOutput output;
+
+    /** The dictionary of the current group's outputs. */
+    private @Nullable Dictionary dictionary;
+
+    private long inputRecords;
+    private long inputTombstones;
+    private long recordsCopied;
+    private long tombstonesCopied;
+    private long putsToTombstones;
+    private long newestDropped;
+    private boolean retainedAny;
 
     /**
      * Creates a round.
      *
      * @param live all segments of the store
      * @param segmentLength the target length of a new segment, in bytes
-     * @param threads the maximum number of threads
      */
-    MergeJob(MergeContext context, List<Segment> inputs, List<Segment> live, long segmentLength, int threads) {
+    MergeJob(MergeContext context, List<Segment> inputs, List<Segment> live, long segmentLength) {
         this.context = context;
-        this.inputs = inputs;
-        this.live = live;
-        this.threads = Math.min(threads, inputs.size());
-        long longest = inputs.stream().mapToLong(Segment::length).reduce(segmentLength, Math::max);
-        this.outputLength = this.threads == 1 ? longest : longest + longest / IMBALANCE_DIVISOR;
-        this.tombstones = newRule();
-        inputs.stream().filter(MergeJob::mayHoldShadows).forEach(shown::add);
+        this.inputs = List.copyOf(inputs);
+        this.progress = new MergeProgress(context);
+        this.reader = new InputReader(context, progress);
+        this.outputLength = inputs.stream().mapToLong(Segment::length).reduce(segmentLength, Math::max);
+        this.starts = new long[inputs.size()];
+        Set<Segment> merged = Set.copyOf(inputs);
+        List<Segment> others =
+                live.stream().filter(segment -> !merged.contains(segment)).toList();
+        this.rule = new TombstoneRule(context.store().hash(), others, work -> {
+            progress.plan(work);
+            progress.advance(work);
+        });
     }
 
-    private TombstoneRule newRule() {
-        Set<Long> ids = inputs.stream().map(Segment::id).collect(Collectors.toSet());
-        return new TombstoneRule(context.store().hash(), this::readKey, live, ids);
+    /**
+     * Copies the surviving records. After a failure the outputs are unusable, because tombstones may have been dropped
+     * on the assumption that all inputs would be deleted.
+     *
+     * @throws UnmergeableSegmentException if an input must be excluded
+     */
+    void copy() throws IOException {
+        long[] work = inputs.stream().mapToLong(SurvivorSelector::estimateWork).toArray();
+        long[] bytes = inputs.stream().mapToLong(MergeSpace::maxBytesToCopy).toArray();
+        for (int i = 0; i < work.length; i++) {
+            progress.plan(work[i]);
+            unselectedBytes += bytes[i];
+        }
+        FileWindow window = new FileWindow();
+        for (RoundEncoding.Group group : context.encoding().groups()) {
+            batch.clear();
+            dictionary = group.dictionary();
+            try (reader;
+                    Recoder recoder = new Recoder(dictionary)) {
+                SurvivorSelector.Room room = entryBytes -> makeRoom(entryBytes, group, recoder);
+                long start = 0;
+                for (int i : copyOrder(group)) {
+                    starts[i] = start;
+                    start += inputs.get(i).length();
+                    SurvivorSelector selector =
+                            new SurvivorSelector(context, progress, batch, room, inputs.get(i), i, group.trainedOn());
+                    selector.run(window);
+                    progress.plan(selector.work() - work[i]);
+                    unselectedBytes -= bytes[i];
+                    inputRecords += selector.records();
+                    inputTombstones += selector.tombstones();
+                }
+                copyBatch(group, recoder);
+            }
+            finishOutput();
+        }
+        progress.reportBytes();
     }
 
-    private byte @Nullable [] readKey(Segment input, int offset, int length) {
-        try {
-            KeyEntry record = context.store().reads().points().record(input, offset, length);
-            return record == null ? null : record.key();
-        } catch (CorruptionException | StoreIOException e) {
-            return null; // the copy meets the same failure, and excludes the input
+    /** The samples of a new dictionary come first, for its origin. Then the order is by age. */
+    private List<Integer> copyOrder(RoundEncoding.Group group) {
+        return IntStream.range(0, inputs.size())
+                .filter(i -> group.inputs().contains(inputs.get(i)))
+                .boxed()
+                .sorted(Comparator.comparing(i -> !group.hasSamples(inputs.get(i))))
+                .toList();
+    }
+
+    private void makeRoom(long entryBytes, RoundEncoding.Group group, Recoder recoder) throws IOException {
+        long limit = Math.min(MAX_BATCH_BYTES, MAX_BATCH_OUTPUTS * outputLength);
+        if (batch.count() > 0 && batch.entryBytes() + entryBytes > limit) {
+            copyBatch(group, recoder);
+            if (output != null) {
+                output.endBatch(unselectedBytes);
+            }
+            batch.clear();
         }
     }
 
-    private static boolean mayHoldShadows(Segment input) {
-        return input.tombstoneBytes() > 0 || input.hasExpiries();
+    private void copyBatch(RoundEncoding.Group group, Recoder recoder) throws IOException {
+        batches++;
+        batch.mergeRuns(() -> progress.advance(MergeProgress.COMPARISON));
+        dropTombstones();
+        for (int i = 0; i < batch.count(); i++) {
+            batchBytes += lengthOfCopy(batch.entry(i));
+        }
+        FileOrder order = new FileOrder(batch, starts, progress);
+        for (int i = order.next(); i >= 0; i = order.next()) {
+            append(i, group, recoder);
+        }
+    }
+
+    private void dropTombstones() {
+        BitSet candidates = new BitSet();
+        for (int i = 0; i < batch.count(); i++) {
+            KeyEntry entry = batch.entry(i);
+            if (entry.tombstone() && entry.sequence() > context.retainAfter()) {
+                retainedAny = true;
+            } else if (entry.tombstone()) {
+                candidates.set(i);
+            }
+        }
+        BitSet droppable = rule.droppable(batch, candidates);
+        droppable.stream()
+                .forEach(i ->
+                        newestDropped = Math.max(newestDropped, batch.entry(i).sequence()));
+        progress.plan(-MergeProgress.surviving(droppable.cardinality(), 0));
+        batch.remove(droppable);
+    }
+
+    private static int lengthOfCopy(KeyEntry entry) {
+        return entry.tombstone() ? RecordFormat.length(entry.keyLength(), 0, false) : entry.length();
+    }
+
+    private void append(int index, RoundEncoding.Group group, Recoder recoder) throws IOException {
+        Segment input = inputs.get(batch.segment(index));
+        KeyEntry entry = batch.entry(index);
+        int length = lengthOfCopy(entry);
+        if (entry.tombstone()) {
+            putsToTombstones += length < entry.length() ? 1 : 0;
+            tombstonesCopied += length < entry.length() ? 0 : 1;
+            outputFor(length, group.hasSamples(input)).appendTombstone(index);
+        } else {
+            RecordCursor put = reader.read(input, entry);
+            Recoder.Value recoded;
+            try {
+                recoded = recoder.recode(put);
+            } catch (CorruptionException e) {
+                throw reader.damaged(input, e);
+            }
+            outputFor(recoded == null ? length : recoded.recordLength(put), group.hasSamples(input))
+                    .append(index, put, reader.checksum(), recoded);
+            recordsCopied++;
+        }
+        batchBytes -= length;
+        progress.advance(MergeProgress.copying(length));
+    }
+
+    /** Inputs with samples share one output, however long, which becomes the dictionary's origin. */
+    private MergeOutput outputFor(int length, boolean origin) throws IOException {
+        if (output != null && (origin || output.hasRoom(length))) {
+            return output;
+        }
+        finishOutput();
+        long id = context.store().manifestEditor().newOutputId();
+        created.add(id);
+        if (origin && dictionary != null) {
+            dictionary = dictionary.withOrigin(id);
+        }
+        output = new MergeOutput(context, progress, batch, id, outputLength, dictionary);
+        return output;
+    }
+
+    private void finishOutput() throws IOException {
+        try (MergeOutput current = output) {
+            output = null;
+            if (current != null) {
+                outputs.add(current.finish(unselectedBytes + batchBytes));
+            }
+        }
+    }
+
+    /**
+     * Repoints the keydir to {@code copies}, which are the outputs in order. Keys that were overwritten or deleted
+     * meanwhile are left alone (I7).
+     */
+    void repoint(List<Segment> copies) throws IOException {
+        IntHashSet handles = new IntHashSet();
+        inputs.forEach(input -> handles.add(input.handle()));
+        KeyLookups lookups = new KeyLookups(context.store(), (entries, i, key, current) -> {
+            KeyEntry entry = entries.entry(i);
+            // The inputs hold one live record per key and never gain another, so a location in them is the original.
+            if (!entry.tombstone() && current != null && handles.contains(current.segment)) {
+                Segment copy = Objects.requireNonNull(context.store().segments().get(entries.segment(i)));
+                context.keydirUpdater()
+                        .move(
+                                entries.high(i),
+                                entries.low(i),
+                                key,
+                                current,
+                                copy,
+                                (int) entry.offset(),
+                                entry.length());
+            }
+            progress.advanceCommitted(MergeProgress.REPOINT);
+        });
+        if (batches == 1) {
+            lookups.lookUp(batch);
+        } else {
+            for (Segment copy : copies) {
+                HintVisitor visitor = entry -> lookups.add(entry, copy.handle());
+                if (!copy.hint().tryRead(visitor)) {
+                    // The merge is already committed, so this must not need a file descriptor.
+                    SegmentVerifier.scan(new MappedFile(copy.name(), copy.mapping()), copy.listed(), visitor::entry);
+                }
+            }
+            lookups.flush();
+        }
+        for (int i = 0; i < copies.size(); i++) {
+            outputs.get(i).tally().addTo(copies.get(i));
+        }
+        context.keydirUpdater().repointed(recordsCopied + tombstonesKept());
+        progress.finish();
     }
 
     /** The MANIFEST entries of the outputs. */
     List<ListedSegment> outputs() {
-        return made().stream().map(MergeOutput.Finished::listed).toList();
-    }
-
-    private List<MergeOutput.Finished> made() {
-        return workers.stream().flatMap(worker -> worker.outputs().stream()).toList();
+        return outputs.stream().map(MergeOutput.Finished::listed).toList();
     }
 
     /**
@@ -118,150 +313,45 @@ final class MergeJob {
             stored += input.length();
             uncompressed += input.compression().uncompressedLength(input.length());
         }
-        for (ListedSegment output : outputs()) {
-            stored -= output.length();
-            uncompressed -= output.compression().uncompressedLength(output.length());
+        for (ListedSegment listed : outputs()) {
+            stored -= listed.length();
+            uncompressed -= listed.compression().uncompressedLength(listed.length());
         }
         return recordsDropped() > 0 || stored > 0 || uncompressed > 0;
     }
 
     long recordsCopied() {
-        return sum(worker -> worker.recordsCopied);
+        return recordsCopied;
     }
 
     long recordsDropped() {
-        return sum(worker -> worker.recordsDropped);
+        return inputRecords - inputTombstones - recordsCopied - putsToTombstones;
     }
 
     long tombstonesKept() {
-        return sum(worker -> worker.tombstonesKept);
+        return tombstonesCopied + putsToTombstones;
     }
 
     long tombstonesDropped() {
-        return sum(worker -> worker.tombstonesDropped);
+        return inputTombstones - tombstonesCopied;
     }
 
     /** The highest sequence of a delete or expired value that was dropped without a trace, or 0. */
     long newestDropped() {
-        return workers.stream().mapToLong(worker -> worker.newestDropped).max().orElse(0);
+        return newestDropped;
     }
 
-    private long sum(ToLongFunction<MergeWorker> metric) {
-        return workers.stream().mapToLong(metric).sum();
-    }
-
-    /**
-     * Copies the surviving records. After a failure the outputs are unusable, because tombstones may have been dropped
-     * on the assumption that all inputs would be deleted.
-     *
-     * @throws UnmergeableSegmentException if an input must be excluded
-     */
-    void copy() throws IOException {
-        int before;
-        do {
-            startOver();
-            before = shown.size();
-            // Evaluate all tombstones together before copying anything.
-            workers.get(0)
-                    .collectTombstones(inputs.stream().filter(shown::contains).toList());
-            tombstones.evaluate();
-            onThreads(worker -> {
-                worker.copy();
-                worker.writeHints();
-            });
-            // Start over if another input turned out to have tombstones: hints omit superseded ones.
-        } while (shown.size() > before);
-    }
-
-    private void onThreads(Parallel.Task<MergeWorker> task) throws IOException {
-        Parallel.forEach(THREAD, workers, threads, worker -> run(worker, task));
-    }
-
-    private void run(MergeWorker worker, Parallel.Task<MergeWorker> task) throws IOException {
-        boolean done = false;
-        try {
-            task.run(worker);
-            done = true;
-        } catch (ForceFailedException e) {
-            context.store().errorHandler().fail(e); // even if another thread failed first (I8)
-            throw e;
-        } catch (CancellationException e) {
-            if (!broken) {
-                throw e;
-            }
-            // The round fails with the other thread's exception.
-        } finally {
-            if (!done) {
-                broken = true;
-            }
-        }
-    }
-
-    /** Discards any output so far and distributes the inputs to new workers. */
-    private void startOver() throws IOException {
-        if (!workers.isEmpty()) {
-            close(); // first, because it may block on the disk
-            context.store().space().round().abandon(this::discard);
-            context.store().space().round().begin(inputs);
-            context.budget().reset();
-            tombstones = newRule();
-        }
-        workers = shares().stream()
-                .map(share -> new MergeWorker(context, share.inputs, outputLength, shown, tombstones, () -> broken))
-                .toList();
-    }
-
-    /** Balances the inputs across threads: largest first, each to the least loaded thread. */
-    private List<Share> shares() {
-        List<Share> shares = Stream.generate(Share::new).limit(threads).toList();
-        inputs.stream()
-                .sorted(Comparator.comparingLong(MergeSpace::maxBytesToCopy).reversed())
-                .forEach(input -> Collections.min(shares, Comparator.comparingLong(share -> share.bytes))
-                        .add(input));
-        return shares;
-    }
-
-    /** The inputs of one thread. */
-    private static final class Share {
-        private final List<Segment> inputs = new ArrayList<>();
-        private long bytes;
-
-        void add(Segment input) {
-            inputs.add(input);
-            bytes += MergeSpace.maxBytesToCopy(input);
-        }
-    }
-
-    /**
-     * Whether every kept tombstone was evaluated, so that re-evaluating soon would be pointless. The exceptions are
-     * tombstones written for puts that expired, or were swept or deleted, after the rule ran.
-     */
+    /** Whether every kept tombstone shadows something, rather than being retained for the change feed. */
     boolean tombstonesEvaluated() {
-        return tombstones.complete() && tombstonesKept() <= tombstones.kept();
+        return !retainedAny;
     }
 
-    /** Repoints the keydir to {@code copies}, which are the outputs in order. */
-    void repoint(List<Segment> copies) throws IOException {
-        List<MergeOutput.Finished> made = made();
-        Set<Integer> handles = inputs.stream().map(Segment::handle).collect(Collectors.toSet());
-        Parallel.forEach(THREAD, IntStream.range(0, copies.size()).boxed().toList(), threads, i -> new LocationUpdater(
-                        context, handles)
-                .repoint(copies.get(i), made.get(i)));
-        made.forEach(output -> context.keydirUpdater().repointed(output.records()));
-    }
-
-    /** Closes outputs that are still open. */
+    /** Closes an output that is still open. */
     void close() throws IOException {
-        IOException failure = null;
-        for (MergeWorker worker : workers) {
-            try {
-                worker.close();
-            } catch (IOException e) {
-                failure = e;
-            }
-        }
-        if (failure != null) {
-            throw failure;
+        MergeOutput current = output;
+        output = null;
+        if (current != null) {
+            current.close();
         }
     }
 
@@ -269,14 +359,12 @@ final class MergeJob {
     void discard() throws IOException {
         close();
         IOException failure = null;
-        for (MergeWorker worker : workers) {
-            for (long id : worker.created()) {
-                try {
-                    context.store().directory().delete(SegmentNames.segment(id));
-                    context.store().directory().delete(HintFile.name(id));
-                } catch (IOException e) {
-                    failure = e;
-                }
+        for (long id : created) {
+            try {
+                context.store().directory().delete(SegmentNames.segment(id));
+                context.store().directory().delete(HintFile.name(id));
+            } catch (IOException e) {
+                failure = e;
             }
         }
         if (failure != null) {

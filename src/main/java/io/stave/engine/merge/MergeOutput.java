@@ -1,22 +1,23 @@
 package io.stave.engine.merge;
 
-import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.format.compression.Dictionary;
-import io.stave.engine.format.hint.HintBuffer;
-import io.stave.engine.format.hint.HintWriter;
+import io.stave.engine.format.hint.HintBatch;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.log.WriteContext;
+import io.stave.engine.segments.SegmentTally;
 import io.stave.engine.segments.SegmentWriter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Writes one output segment of a merge and collects its hint entries. Not thread-safe. */
+/**
+ * Writes one output segment of a merge and its hint. Each record comes with its entry in the batch, which is changed to
+ * describe the copy. Not thread-safe.
+ */
 final class MergeOutput implements Closeable {
 
     /**
@@ -28,92 +29,108 @@ final class MergeOutput implements Closeable {
     /** Shortens the delays of durable writes, at the cost of more fsyncs. */
     private static final int BYTES_PER_YIELDING_SYNC = 1 << 20;
 
-    private final DiskSpace space;
-    private final OutputBudget budget;
-    private final BooleanSupplier yieldsDisk;
+    private final MergeContext context;
+    private final MergeProgress progress;
+    private final HintBatch batch;
+    private final int handle;
+    private final long maxLength;
+    private final OutputHint hint;
+    private final SegmentTally tally = new SegmentTally();
     private final SegmentWriter segment;
-    private final HintBuffer hint;
     private long unsynced;
-    private long hintBytes;
-    private long records;
-    private boolean distinctKeys = true;
 
     /**
      * A finished output.
      *
      * @param listed its MANIFEST entry
-     * @param hintBytes an upper bound on the size of its hint entries
-     * @param records its record count
-     * @param distinctKeys whether all keys are known to be distinct. A key has only one live record among the inputs,
-     *     but may also have tombstones
-     * @param hint its hint entries, which the caller must close
+     * @param tally its tombstones and expiries
      */
-    record Finished(ListedSegment listed, long hintBytes, long records, boolean distinctKeys, HintBuffer hint) {}
+    record Finished(ListedSegment listed, SegmentTally tally) {}
 
-    /**
-     * Creates the file.
-     *
-     * @param expected its expected length
-     * @param hint receives the hint entries
-     */
-    MergeOutput(MergeContext context, long id, long expected, @Nullable Dictionary dictionary, HintBuffer hint)
+    /** Creates the file. */
+    MergeOutput(
+            MergeContext context,
+            MergeProgress progress,
+            HintBatch batch,
+            long id,
+            long maxLength,
+            @Nullable Dictionary dictionary)
             throws IOException {
         WriteContext store = context.store();
-        this.space = store.space();
-        this.budget = context.budget();
-        this.yieldsDisk = context.yieldsDisk();
-        this.hint = hint;
+        this.context = context;
+        this.progress = progress;
+        this.batch = batch;
+        this.handle = (int) id;
+        this.maxLength = maxLength;
+        this.hint = new OutputHint(store, progress, id, dictionary != null && dictionary.hasOrigin(id));
         this.segment = SegmentWriter.create(
-                store.directory(), store.manifestEditor().storeId(), id, expected, dictionary, this::write);
+                store.directory(), store.manifestEditor().storeId(), id, maxLength, dictionary, this::write);
     }
 
     private void write(WritableFile file, ByteBuffer copies, long position) throws IOException {
         int bytes = copies.remaining();
-        budget.reserve(bytes);
+        context.budget().reserve(bytes);
         file.write(copies, position);
-        space.round().copied(bytes);
+        context.store().space().round().copied(bytes);
         unsynced += bytes;
-        if (unsynced >= (yieldsDisk.getAsBoolean() ? BYTES_PER_YIELDING_SYNC : BYTES_PER_SYNC)) {
+        if (unsynced >= (context.yieldsDisk().getAsBoolean() ? BYTES_PER_YIELDING_SYNC : BYTES_PER_SYNC)) {
             unsynced = 0;
             file.force();
         }
     }
 
-    long length() {
-        return segment.length();
+    boolean hasRoom(int length) {
+        return segment.length() + length <= maxLength;
     }
 
-    /** Appends a copy of a verified record, with its value replaced unless {@code recoded} is null. */
-    void append(RecordCursor record, Recoder.@Nullable Value recoded) throws IOException {
-
+    /** Appends a copy of a verified put, with its value replaced unless {@code recoded} is null. */
+    void append(int index, RecordCursor put, int checksum, Recoder.@Nullable Value recoded) throws IOException {
+        long offset = segment.length();
         if (recoded == null) {
-            segment.append(record);
+            segment.append(put, checksum);
         } else {
-            segment.append(record, recoded.bytes(), recoded.compressed());
+            segment.append(put, recoded.bytes(), recoded.compressed());
         }
-        addToHint(segment.last());
+        if (put.hasExpiry()) {
+            tally.expires(put.expiry());
+        }
+        appended(index, offset);
     }
 
-    /** Replaces a verified record with a tombstone of the same key and sequence, which is never longer. */
-    void appendTombstone(RecordCursor record) throws IOException {
-        distinctKeys = false;
-        segment.appendTombstone(record.buffer(), record.keyPosition(), record.keyLength(), record.sequence());
-        addToHint(segment.last());
+    /** Appends a tombstone, for which its entry suffices. */
+    void appendTombstone(int index) throws IOException {
+        long offset = segment.length();
+        KeyEntry entry = batch.entry(index);
+        segment.appendTombstone(entry.buffer(), entry.keyPosition(), entry.keyLength(), entry.sequence());
+        tally.tombstoneBytes.addAndGet(segment.length() - offset);
+        appended(index, offset);
     }
 
-    private void addToHint(KeyEntry record) {
-        hint.add(record);
-        records++;
-        hintBytes += HintWriter.bytesFor(record.keyLength(), record.hasExpiry());
+    private void appended(int index, long offset) {
+        int length = (int) (segment.length() - offset);
+        batch.relocate(index, handle, (int) offset, length);
+        hint.add(batch, index);
+        progress.moved(length);
     }
 
-    /** Flushes and fsyncs the file. */
-    Finished finish() throws IOException {
-        return new Finished(segment.finish(), hintBytes, records, distinctKeys, hint);
+    /** Ends a batch, with at most {@code bytesToCopy} of the round still to come. */
+    void endBatch(long bytesToCopy) throws IOException {
+        long expected = Math.min(maxLength, segment.length() + bytesToCopy);
+        hint.writeRun(batch, Math.max(1, (double) expected / segment.length()), bytesToCopy);
+    }
+
+    /** Flushes and fsyncs the file, and then its hint. */
+    Finished finish(long bytesToCopy) throws IOException {
+        ListedSegment listed = segment.finish();
+        hint.writeRun(batch, 1, bytesToCopy);
+        hint.finish(listed);
+        return new Finished(listed, tally);
     }
 
     @Override
     public void close() throws IOException {
-        segment.close();
+        try (hint) {
+            segment.close();
+        }
     }
 }

@@ -369,7 +369,7 @@ public final class Merger {
                 pace::moved,
                 pace::progress,
                 logger);
-        return new MergeJob(context, selected, segments.list(), sizing.now(), 1);
+        return new MergeJob(context, selected, segments.list(), sizing.now());
     }
 
     private void exclude(UnmergeableSegmentException refused, List<Segment> selected, MergeCounters merged) {

@@ -7,11 +7,10 @@ import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Checks the output of a round while it is written. Dictionaries are chosen from samples, which can mislead; a round
- * that exceeds its budget is abandoned and repeated as a verbatim copy, whose size is known. Thread-safe.
+ * that exceeds its budget is abandoned and repeated as a verbatim copy, whose size is known. Not thread-safe.
  */
 final class OutputBudget {
 
@@ -22,7 +21,7 @@ final class OutputBudget {
     private final RoundEncoding.Growth growth;
     private final long inputBytes;
     private final long verbatimBytes;
-    private final AtomicLong written = new AtomicLong();
+    private long written;
 
     /** Abandons a round. */
     static final class ExceededException extends IOException {
@@ -43,20 +42,15 @@ final class OutputBudget {
     /** Makes room for output that is about to be written, or throws {@link ExceededException}. */
     void reserve(int bytes) throws IOException {
         space.makeRoomForCopies(bytes);
-        long total = written.addAndGet(bytes);
-        boolean fits = total <= verbatimBytes
+        written += bytes;
+        boolean fits = written <= verbatimBytes
                 || switch (growth) {
                     case IMPOSSIBLE -> true;
                     case FORBIDDEN -> false;
-                    case ALLOWED -> space.roomToExpand(inputBytes, total);
+                    case ALLOWED -> space.roomToExpand(inputBytes, written);
                 };
         if (!fits) {
             throw new ExceededException();
         }
-    }
-
-    /** Records that the output so far was discarded. */
-    void reset() {
-        written.set(0);
     }
 }

@@ -31,7 +31,12 @@ final class RoundEncoding {
      * @param dictionary null for uncompressed outputs
      * @param trainedOn where the samples are, if the dictionary is new
      */
-    record Group(@Nullable Dictionary dictionary, ValueSampler.@Nullable Sources trainedOn, Set<Segment> inputs) {}
+    record Group(@Nullable Dictionary dictionary, ValueSampler.@Nullable Sources trainedOn, Set<Segment> inputs) {
+
+        boolean hasSamples(Segment input) {
+            return trainedOn != null && trainedOn.contains(input);
+        }
+    }
 
     private final Map<@Nullable Dictionary, Group> groups = new LinkedHashMap<>();
     private final Growth growth;

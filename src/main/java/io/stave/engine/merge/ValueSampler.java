@@ -3,6 +3,7 @@ package io.stave.engine.merge;
 import io.stave.CorruptionException;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.compression.ValueCompressor;
+import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordSearch;
@@ -73,7 +74,7 @@ final class ValueSampler {
             return segments.contains(segment);
         }
 
-        boolean contains(Segment segment, RecordCursor record) {
+        boolean contains(Segment segment, KeyEntry record) {
             return Arrays.binarySearch(positions, position(segment, record)) >= 0;
         }
     }
@@ -151,7 +152,7 @@ final class ValueSampler {
                 && location.offset == record.offset();
     }
 
-    private static long position(Segment segment, RecordCursor record) {
+    private static long position(Segment segment, KeyEntry record) {
         return (long) segment.handle() << Integer.SIZE | record.offset();
     }
 }

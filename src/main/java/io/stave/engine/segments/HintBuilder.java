@@ -5,6 +5,7 @@ import io.stave.engine.common.KeydirMemory;
 import io.stave.engine.format.hint.HintBuffer;
 import io.stave.engine.format.hint.HintVisitor;
 import io.stave.engine.format.hint.HintWriter;
+import io.stave.engine.format.hint.RunWriter;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.RecordEstimate;
 import io.stave.engine.format.segment.RecordFormat;
@@ -12,6 +13,7 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.format.segment.SegmentScanner;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.StoreId;
 import io.stave.engine.keydir.CompactFiller;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyHash;
@@ -94,7 +96,12 @@ public final class HintBuilder {
      * @throws IOException on failure, including lack of memory
      */
     public boolean build(ListedSegment sealed, long records, BooleanSupplier stop) throws IOException {
-        return buildOfCopies(sealed, records, emptyBuffer(), false, stop);
+        try {
+            from(sealed, records, emptyBuffer(), source -> choose(sealed, records, stopping(source, stop)));
+            return true;
+        } catch (StoppedException e) {
+            return false;
+        }
     }
 
     private static Source stopping(Source source, BooleanSupplier stop) {
@@ -149,27 +156,9 @@ public final class HintBuilder {
         write(sealed, entries, source, offset -> !superseded.get(index(offset)));
     }
 
-    /**
-     * Writes the hint of a merge output with {@code records} records, unless {@code stop} returns true first.
-     *
-     * @param distinctKeys whether no two records have the same key, which saves a pass
-     * @return whether the hint was written
-     */
-    public boolean buildOfCopies(
-            ListedSegment sealed, long records, HintBuffer buffer, boolean distinctKeys, BooleanSupplier stop)
-            throws IOException {
-        try {
-            from(sealed, records, buffer, source -> {
-                if (distinctKeys) {
-                    write(sealed, records, stopping(source, stop), offset -> true);
-                } else {
-                    choose(sealed, records, stopping(source, stop));
-                }
-            });
-            return true;
-        } catch (StoppedException e) {
-            return false;
-        }
+    /** Starts the hint of a merge output with about {@code records} records, whose entries are already sorted. */
+    public RunWriter newRunWriter(StoreId storeId, long segmentId, long records) throws IOException {
+        return RunWriter.create(directory, storeId, segmentId, byKeys != null, records);
     }
 
     /** Replays a segment's records in file order, any number of times. */

@@ -68,6 +68,14 @@ public final class SegmentHint {
         return open(directory, segment.listed());
     }
 
+    /** Opens the file if it {@link #isReady}. The caller closes it. */
+    public HintReader openReady() throws BadHintException {
+        if (!isReady()) {
+            throw new BadHintException(HintFile.name(segment.id()), "it is not ready");
+        }
+        return open();
+    }
+
     /** Verifies the blocks, index and filter of a hint, and that the filter was built with {@code hash}. */
     public static void verify(StoreDirectory directory, ListedSegment sealed, KeyHash hash) throws BadHintException {
         try (HintReader reader = open(directory, sealed)) {
@@ -170,10 +178,7 @@ public final class SegmentHint {
      * unless the file failed after it had been verified.
      */
     public boolean tryRead(HintVisitor visitor) {
-        if (!isReady()) {
-            return false;
-        }
-        try (HintReader reader = open()) {
+        try (HintReader reader = openReady()) {
             reader.read(visitor);
             return true;
         } catch (BadHintException e) {

@@ -4,12 +4,12 @@ import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.CompressedRecords;
 import io.stave.engine.format.segment.Digest;
-import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentCompression;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.ChecksumMask;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.io.WritableFile;
@@ -34,16 +34,20 @@ public final class SegmentWriter implements Closeable {
 
     private final StoreId storeId;
     private final long id;
+    private final long maskSeed;
     private final WritableFile file;
     private final Output output;
     private final Digest digest;
-    private final RecordCursor last = new RecordCursor();
     private final @Nullable Dictionary dictionary;
     private ByteBuffer buffer;
     private long written;
     private long savedBytes;
     private long minSequence = Long.MAX_VALUE;
     private long maxSequence;
+
+    // A CRC is linear, so clearing the batch flag flips the same checksum bits in all records of one length.
+    private int flagChange;
+    private int flagChangeLength;
 
     /** A hook around each file write. {@code WritableFile::write} is the plain implementation. */
     @FunctionalInterface
@@ -61,6 +65,7 @@ public final class SegmentWriter implements Closeable {
             @Nullable Dictionary dictionary) {
         this.storeId = storeId;
         this.id = id;
+        this.maskSeed = RecordFormat.maskSeed(storeId, id);
         this.file = file;
         this.buffer = buffer;
         this.output = output;
@@ -102,7 +107,7 @@ public final class SegmentWriter implements Closeable {
             int at = reserve(length);
             RecordFormat.putHeader(buffer, at, RecordFormat.DICTIONARY, 0, 0, 0, dictionary.length());
             dictionary.copyTo(buffer, RecordFormat.valueOffset(at, 0, 0));
-            add(at, length);
+            add(at, length, RecordFormat.checksum(buffer, at, length));
         }
     }
 
@@ -121,11 +126,23 @@ public final class SegmentWriter implements Closeable {
      * segment must have the same dictionary.
      */
     public void append(RecordCursor record) throws IOException {
+        append(record, RecordFormat.checksum(record.buffer(), record.position(), record.length()));
+    }
+
+    /** The same for a record whose unmasked checksum is known. */
+    public void append(RecordCursor record, int checksum) throws IOException {
         int length = record.length();
         int at = reserve(length);
         buffer.put(at, record.buffer(), record.position(), length);
-        RecordFormat.putFlags(buffer, at, record.flags() & ~RecordFormat.CONTINUES);
-        add(at, length, record.sequence());
+        boolean inBatch = (record.flags() & RecordFormat.CONTINUES) != 0;
+        if (inBatch) {
+            RecordFormat.putFlags(buffer, at, record.flags() & ~RecordFormat.CONTINUES);
+            if (length != flagChangeLength) {
+                flagChange = checksum ^ RecordFormat.checksum(buffer, at, length);
+                flagChangeLength = length;
+            }
+        }
+        add(at, length, inBatch ? checksum ^ flagChange : checksum, record.sequence());
         savedBytes += record.valueLength() - record.storedValueLength();
     }
 
@@ -145,7 +162,7 @@ public final class SegmentWriter implements Closeable {
             buffer.putInt(at + length - stored, put.valueLength());
         }
         buffer.put(at + length - value.remaining(), value, value.position(), value.remaining());
-        add(at, length, put.sequence());
+        add(at, length, RecordFormat.checksum(buffer, at, length), put.sequence());
         savedBytes += put.valueLength() - stored;
     }
 
@@ -155,7 +172,7 @@ public final class SegmentWriter implements Closeable {
         int at = reserve(length);
         RecordFormat.putHeader(buffer, at, RecordFormat.TOMBSTONE, 0, sequence, keyLength, 0);
         buffer.put(RecordFormat.keyOffset(at, 0), key, keyPosition, keyLength);
-        add(at, length, sequence);
+        add(at, length, RecordFormat.checksum(buffer, at, length), sequence);
     }
 
     /** Makes room for a record and returns its position in the buffer. */
@@ -166,20 +183,16 @@ public final class SegmentWriter implements Closeable {
         return buffer.position();
     }
 
-    /** The record appended last, valid until the next append. */
-    public KeyEntry last() {
-        return last;
-    }
-
-    private void add(int at, int length, long sequence) {
-        last.set(buffer, at, written + at, length);
-        add(at, length);
+    private void add(int at, int length, int checksum, long sequence) {
+        add(at, length, checksum);
         minSequence = Math.min(minSequence, sequence);
         maxSequence = Math.max(maxSequence, sequence);
     }
 
-    private void add(int at, int length) {
-        digest.add(RecordFormat.writeChecksum(buffer, at, length, RecordFormat.mask(storeId, id, written + at)));
+    private void add(int at, int length, int checksum) {
+        int stored = checksum ^ ChecksumMask.at(maskSeed, written + at);
+        RecordFormat.putChecksum(buffer, at, stored);
+        digest.add(stored);
         buffer.position(at + length);
     }
 

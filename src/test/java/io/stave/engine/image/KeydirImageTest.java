@@ -122,6 +122,10 @@ class KeydirImageTest {
         try (Stave store = Engine.open(gate, OPTIONS, true)) {
             fill(store, 1);
             store.put(key(0), new byte[1]);
+            for (int i = 0; i < 8; i++) { // too many bytes of keys to repoint from memory
+                store.put(ByteBuffer.allocate(3000).putInt(i).array(), new byte[1]);
+                store.put(key(0), new byte[1]);
+            }
             AtomicBoolean copied = new AtomicBoolean();
             gate.rule((operation, name, position, length) -> {
                 boolean mapsOutput = operation == FileOp.MAP && GateDirectory.segment(name);
@@ -133,7 +137,7 @@ class KeydirImageTest {
                     StoreInternals.saveImage(store);
                 }
             });
-            store.merge(List.of(1L));
+            store.merge();
         }
         assertTrue(saved.get());
         assertTrue(assertSameAsHints().keydirRestored());

@@ -71,11 +71,20 @@ class CompressedDamageTest extends CompressedStores {
         int from = firstIsDamaged ? SegmentHeader.LENGTH : content.length - length;
         Arrays.fill(content, from, from + length, (byte) 0x5A);
         Files.write(file, content);
-        try (Stave store = Stave.open(path, NONE)) {
+        try (Stave store = Stave.open(path, DEFAULT)) {
             assertContents(store);
-            assertEquals(List.of(segment.id()), store.merge().damagedSegments());
         }
         repairAndCheck();
+    }
+
+    @Test
+    void mergeReplacesADamagedCopyOfTheDictionary() throws IOException {
+        content[firstPut - 1] ^= 1;
+        Files.write(file, content);
+        try (Stave store = Stave.open(path, NONE)) {
+            assertEquals(List.of(segment.id()), store.merge().inputs());
+            assertContents(store);
+        }
     }
 
     @Test
@@ -94,6 +103,8 @@ class CompressedDamageTest extends CompressedStores {
             CorruptionException e = assertThrows(CorruptionException.class, () -> store.get(bytes("key7")));
             assertTrue(e.getMessage().contains("dictionary"), e::getMessage);
             assertEquals(3, store.get(bytes("tiny")).length);
+            store.delete(bytes("key8"));
+            assertEquals(List.of(segment.id()), store.merge().damagedSegments());
         }
         assertEquals(300, Repair.plan(path).damages().get(0).records().size());
         expected.keySet().retainAll(List.of("tiny"));

@@ -260,7 +260,7 @@ class ExpiryMergeTest {
         assertEquals(List.of(), tombstoneBytes());
         MergeReport report = store.merge();
         assertEquals(0, report.tombstonesKept());
-        assertEquals(1, report.tombstonesDropped());
+        assertEquals(2, report.recordsDropped() + report.tombstonesDropped());
         assertTrue(store.planMerge().isEmpty());
     }
 

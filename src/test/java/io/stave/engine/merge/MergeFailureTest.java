@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import static java.util.function.Predicate.not;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -28,6 +29,7 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.StoreModel;
+import io.stave.engine.segments.MergedFile;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import java.io.IOException;
@@ -134,8 +136,8 @@ class MergeFailureTest extends MergeStores {
         List<Long> segments = ids(store).subList(0, 2);
         boolean[] late = new boolean[1];
         GateDirectory.Rule putting = gated.rule((act, name, position, length) -> {
-            if (act == GateDirectory.FileOp.CREATE && GateDirectory.segment(name) && !late[0]) {
-                late[0] = true; // only the first record has been checked for liveness
+            if (act == GateDirectory.FileOp.OPEN && name.endsWith(".hint") && !late[0]) {
+                late[0] = true; // no record has been checked for liveness
                 for (int i = 1; i < 12; i++) {
                     store.put(Keys.key(i), new byte[1], WriteOptions.defaults().durability(Durability.OS));
                 }
@@ -250,29 +252,61 @@ class MergeFailureTest extends MergeStores {
     }
 
     @Test
-    void mergeMarksSegmentCorruptIfADeadRecordIsCorrupt() throws IOException {
+    void damageInADeadRecordIsMergedAway() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         try (Stave store = threeSegments(directory)) {
             store.put(key("x1"), new byte[] {7});
         }
         SimulatedDirectory damaged = damaged(directory.afterCrash(CrashState.everything()));
         try (Stave store = open(damaged)) {
-            assertEquals(List.of(1L), store.merge().damagedSegments());
+            assertTrue(store.merge().inputs().contains(1L));
             assertArrayEquals(new byte[] {7}, store.get(key("x1")));
         }
     }
 
+    /** Without the hint, what the damage hides is unknown. */
     @Test
-    void mergeMarksSegmentCorruptIfItsHeaderIsCorrupt() throws IOException {
+    void damageInADeadRecordExcludesASegmentWithoutHint() throws IOException {
+        SimulatedDirectory directory = new SimulatedDirectory();
+        try (Stave store = threeSegments(directory)) {
+            store.put(key("x1"), new byte[] {7});
+            damaged(directory).delete("0000000000000001.hint");
+            assertEquals(List.of(1L), store.merge().damagedSegments());
+        }
+    }
+
+    @Test
+    void damagedHeaderIsMergedAway() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         Stave store = threeSegments(directory);
         byte[] content = directory.content("0000000000000001.seg");
         content[40] ^= 1;
         directory.damage("0000000000000001.seg", content);
-        assertEquals(List.of(1L), store.merge().damagedSegments());
-        assertNull(store.get(key("gone")));
-        assertNotNull(store.get(key("x1")), "the record itself is intact");
+        assertTrue(store.merge().inputs().contains(1L));
+        try (Stave reopened = reopened(store, directory)) {
+            assertNull(reopened.get(key("gone")));
+            assertNotNull(reopened.get(key("x1")));
+        }
+    }
+
+    @Test
+    void failedWriteOfAnOutputChangesNothing() throws IOException {
+        SimulatedDirectory files = several();
+        GateDirectory directory = new GateDirectory(files);
+        Stave store = Engine.open(directory, OPTIONS, true);
+        Map<Integer, ModelValue> expected = StoreModel.contents(store);
+        List<String> names = files.list();
+        GateDirectory.Rule rule = directory.fail(
+                GateDirectory.FileOp.WRITE, GateDirectory::segment, new IOException("Input/output error"));
+        assertThrows(StoreIOException.class, store::merge);
+        directory.remove(rule);
+        assertEquals(
+                names,
+                files.list().stream().filter(not(MergedFile.NAME::equals)).toList());
+        assertEquals(List.of(), store.merge().unreadableSegments(), "the inputs are not to blame");
+        assertEquals(expected, StoreModel.contents(store));
         store.close();
+        assertEquals(List.of(), files.leaks());
     }
 
     @Test
@@ -282,7 +316,9 @@ class MergeFailureTest extends MergeStores {
         Stave store = Engine.open(directory, OPTIONS, true);
         Map<Integer, ModelValue> contents = StoreModel.contents(store);
         GateDirectory.Rule rule = directory.fail(
-                GateDirectory.FileOp.READ, "0000000000000002.seg"::equals, new IOException("Input/output error"));
+                GateDirectory.FileOp.READ,
+                name -> name.startsWith("0000000000000002."),
+                new IOException("Input/output error"));
         MergeReport report = store.merge();
         assertEquals(List.of(2L), report.unreadableSegments());
         assertEquals(List.of(), report.damagedSegments());

@@ -8,11 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Durability;
 import io.stave.MergePlan;
 import io.stave.MergeReport;
 import io.stave.SegmentStats;
 import io.stave.Stave;
 import io.stave.StoreClosedException;
+import io.stave.WriteOptions;
+import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
@@ -113,29 +117,42 @@ class MergerTest extends MergeStores {
         }
     }
 
-    /**
-     * The planner estimates from statistics, but the filter of an older segment that holds a newer record of the key
-     * keeps the tombstone.
-     */
-    @Test
-    void mergeThatCanReclaimNothingLeavesSegmentsUnchanged() throws IOException {
-        SimulatedDirectory directory = new SimulatedDirectory();
+    /** Returns a store with a put in segment 2 and its tombstone in segment 3. */
+    private static Stave withTombstone(SimulatedDirectory directory) {
         Stave store = open(directory);
         store.put(key("old"), new byte[10]);
         store.put(key("k"), new byte[3960]); // segment 2
         store.delete(key("k")); // segment 3
         store.put(key("live"), new byte[3000]);
-        store.put(key("k"), new byte[3900]); // segment 4
+        store.put(key("next"), new byte[3900]); // segment 4
+        return store;
+    }
+
+    /** The planner estimates from statistics, but an older segment without a hint may hold any key. */
+    @Test
+    void mergeThatCanReclaimNothingLeavesSegmentsUnchanged() throws IOException {
+        SimulatedDirectory directory = new SimulatedDirectory();
+        Stave store = withTombstone(directory);
         assertEquals(1, store.merge(List.of(3L)).tombstonesKept());
-        assertEquals(List.of(5L + 1), store.merge(List.of(1L, 2L, 4L)).outputs());
-        store = reopened(store, directory);
+        long older = store.merge(List.of(1L, 2L, 4L)).outputs().get(0);
+        directory.delete(HintFile.name(older));
         List<Long> segments = ids(store);
         assertFalse(store.planMerge().isEmpty(), "precondition: the planner overestimates the garbage");
         assertTrue(store.merge().isEmpty());
         assertEquals(segments, ids(store));
         assertTrue(store.planMerge().isEmpty(), "the tombstone is not planned again");
-        assertNotNull(store.get(key("k")));
         store.close();
+    }
+
+    @Test
+    void tombstoneIsDroppedOnceItsKeyIsWrittenAgain() {
+        SimulatedDirectory directory = new SimulatedDirectory();
+        Stave store = withTombstone(directory);
+        store.put(key("k"), new byte[1], WriteOptions.defaults().durability(Durability.OS));
+        assertEquals(1, store.merge(List.of(3L)).tombstonesDropped());
+        try (Stave recovered = open(directory.crash(CrashState.syncedOnly()))) {
+            assertArrayEquals(new byte[1], recovered.get(key("k")));
+        }
     }
 
     @Test
@@ -226,20 +243,12 @@ class MergerTest extends MergeStores {
 
     /** A tombstone that had to be copied must not trigger another merge. */
     @Test
-    void keptTombstoneDoesNotTriggerAnotherMerge() {
+    void keptTombstoneDoesNotTriggerAnotherMerge() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
-        Stave store = open(directory);
-        store.put(key("old"), new byte[10]);
-        store.put(key("k"), new byte[3960]); // segment 2
-        store.delete(key("k")); // segment 3
-        store.put(key("live"), new byte[3000]);
-        store.put(key("k"), new byte[3900]); // segment 4
-        store.merge(List.of(1L, 2L, 4L));
-        MergeReport report = store.merge(List.of(3L));
-        assertEquals(
-                1,
-                report.tombstonesKept(),
-                "a segment holds a newer record of this key and an older one of another key");
+        Stave store = withTombstone(directory);
+        directory.delete(
+                HintFile.name(store.merge(List.of(1L, 2L, 4L)).outputs().get(0)));
+        assertEquals(1, store.merge(List.of(3L)).tombstonesKept(), "an older segment has no hint");
         assertTrue(store.planMerge().isEmpty(), () -> store.planMerge().toString());
         store.close();
     }

@@ -173,17 +173,6 @@ class HintBuilderTest {
         return new HintBuilder(directory, HASH).emptyBuffer();
     }
 
-    @Test
-    void hintIsBuiltInOnePassIfKeysAreUnique() throws IOException, BadHintException {
-        LogFile file = new LogFile(1, 0).put(9, "a", "new").put(3, "b", "old").tombstone(5, "c");
-        file.saveTo(directory);
-        new HintBuilder(directory, HASH).build(file.sealed());
-        byte[] expected = directory.content(HintFile.name(1));
-        directory.delete(HintFile.name(1));
-        new HintBuilder(directory, HASH).buildOfCopies(file.sealed(), 3, none(), true, () -> false);
-        assertArrayEquals(expected, directory.content(HintFile.name(1)));
-    }
-
     /** A complete buffer is exact, so the hint is built without opening the segment. */
     @Test
     void hintBuiltFromMemoryMatchesHintBuiltByScan() throws IOException, BadHintException {
@@ -334,8 +323,7 @@ class HintBuilderTest {
         ListedSegment sealed = file.sealed();
         file.damage(file.end() - 1).saveTo(directory);
         assertThrows(IOException.class, () -> new HintBuilder(directory, HASH).build(sealed));
-        assertThrows(IOException.class, () -> new HintBuilder(directory, HASH)
-                .buildOfCopies(sealed, 2, none(), true, () -> false));
+        assertThrows(IOException.class, () -> new HintBuilder(directory, HASH).build(sealed, 2, () -> false));
         assertThrows(BadHintException.class, () -> open(sealed));
         assertEquals(List.of(), directory.leaks());
     }

@@ -56,12 +56,17 @@ class SnapshotInMergeTest {
     }
 
     private void put(int key, int length) {
-        now.put("key " + key, store.put(("key " + key).getBytes(), Keys.value(key, length)));
+        now.put(name(key), store.put(name(key).getBytes(), Keys.value(key, length)));
+    }
+
+    /** The keys are too long for one batch, so a merge reads the hints of its outputs to repoint them. */
+    private static String name(int key) {
+        return key + " key".repeat(200);
     }
 
     private void delete(int key) {
-        store.delete(("key " + key).getBytes());
-        now.remove("key " + key);
+        store.delete(name(key).getBytes());
+        now.remove(name(key));
     }
 
     private void snapshot() {
@@ -86,7 +91,7 @@ class SnapshotInMergeTest {
         }
     }
 
-    /** Overwrites one key and deletes another in each third of the keys, which corresponds to one merge output. */
+    /** Overwrites one key and deletes another in each third of the keys. */
     private void change(int from) {
         for (int third = 0; third < KEYS; third += KEYS / 3) {
             put(third + from, 450);

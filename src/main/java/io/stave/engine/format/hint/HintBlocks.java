@@ -63,10 +63,16 @@ final class HintBlocks {
 
     /** Verifies each block and then visits its entries. */
     void walk(FileWindow window, @Nullable HintVisitor visitor) throws IOException, BadHintException {
+        checkCount(walk(window, FileHeader.LENGTH, blocksEnd, visitor));
+    }
+
+    /** The same for the blocks between two offsets. Returns their number of entries. */
+    long walk(FileWindow window, long from, long to, @Nullable HintVisitor visitor)
+            throws IOException, BadHintException {
         HintCursor cursor = new HintCursor();
         long seen = 0;
-        long at = FileHeader.LENGTH;
-        while (at < blocksEnd) {
+        long at = from;
+        while (at < to) {
             int payload = verifiedPayload(window, at);
             int position = window.position(at);
             int count = HintFormat.blockEntries(window.buffer(), position);
@@ -74,7 +80,7 @@ final class HintBlocks {
             seen += count;
             at += HintFormat.BLOCK_HEADER_LENGTH + payload + HintFormat.CHECKSUM_LENGTH;
         }
-        checkCount(seen);
+        return seen;
     }
 
     /** After damage, tries each offset: a block's checksum depends on its position, so only a real block verifies. */

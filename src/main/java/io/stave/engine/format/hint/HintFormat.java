@@ -228,6 +228,16 @@ final class HintFormat {
         block.put(keyPosition(at, flags), entry.buffer(), entry.keyPosition(), keyLength);
     }
 
+    static void relocate(ByteBuffer block, int at, int offset, int recordLength) {
+        block.putInt(at + OFFSET_OFFSET, offset).putInt(at + RECORD_LENGTH_OFFSET, recordLength);
+    }
+
+    /** Changes an entry's kind in place, which drops its expiry and so may shorten it. */
+    static void toTombstone(ByteBuffer block, int at) {
+        block.put(keyPosition(at, 0), block, keyPosition(at, flags(block, at)), keyLength(block, at));
+        block.put(at + KIND_OFFSET, (byte) TOMBSTONE).put(at + FLAGS_OFFSET, (byte) 0);
+    }
+
     static long sequence(ByteBuffer block, int at) {
         return block.getLong(at + SEQUENCE_OFFSET);
     }
@@ -265,6 +275,16 @@ final class HintFormat {
     static int compareKey(ByteBuffer block, int at, byte[] key) {
         int from = keyPosition(at, flags(block, at));
         return Arrays.compareUnsigned(block.array(), from, from + keyLength(block, at), key, 0, key.length);
+    }
+
+    /** Compares the keys of two entries. The block must be backed by an array. */
+    @SuppressWarnings("ByteBufferBackingArray") // a whole heap buffer, so its array offset is 0
+    static int compareKeys(ByteBuffer block, int at, int other) {
+        int from = keyPosition(at, flags(block, at));
+        int otherFrom = keyPosition(other, flags(block, other));
+        byte[] bytes = block.array();
+        return Arrays.compareUnsigned(
+                bytes, from, from + keyLength(block, at), bytes, otherFrom, otherFrom + keyLength(block, other));
     }
 
     /** The position just past the entry at {@code at}. */

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a hint file, verifying first that it matches its segment and then each block before use. Not thread-safe. */
@@ -172,6 +173,40 @@ public final class HintReader implements AutoCloseable {
         try {
             window.open(file, blocksEnd);
             blocks.walk(window, visitor);
+        } catch (IOException e) {
+            throw new BadHintException(file.name(), "it cannot be read", e);
+        } finally {
+            window.close();
+        }
+    }
+
+    /** The blocks of a sorted run, as a range of the file. */
+    public record Run(long from, long to) {
+        public long length() {
+            return to - from;
+        }
+    }
+
+    /**
+     * Returns the sorted runs in file order. An unsorted hint file has none.
+     *
+     * @throws BadHintException if the index is corrupt
+     */
+    public List<Run> runs() throws BadHintException {
+        HintIndex index = index();
+        return index == null
+                ? List.of()
+                : IntStream.range(0, index.runs())
+                        .mapToObj(run -> new Run(
+                                index.offset(index.firstFence(run)), index.offset(index.firstFence(run + 1) - 1)))
+                        .toList();
+    }
+
+    /** Like {@link #readOnce(FileWindow, HintVisitor)}, for one run. */
+    public void readOnce(FileWindow window, Run run, HintVisitor visitor) throws BadHintException {
+        try {
+            window.open(file, run.to());
+            blocks.walk(window, run.from(), run.to(), visitor);
         } catch (IOException e) {
             throw new BadHintException(file.name(), "it cannot be read", e);
         } finally {

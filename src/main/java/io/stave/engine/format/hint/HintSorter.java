@@ -136,27 +136,9 @@ public final class HintSorter {
     }
 
     /** The encoded length of an entry. */
-    int length(int index) {
+    private int length(int index) {
         int place = positions[index];
         return HintFormat.entryLength(HintFormat.flags(entries, place), HintFormat.keyLength(entries, place));
-    }
-
-    /**
-     * Returns the length of the shortest key prefix that distinguishes an entry from its predecessor. The index must be
-     * positive.
-     */
-    int separator(int index) {
-        int place = keyAt(positions[index]);
-        int before = keyAt(positions[index - 1]);
-        int length = HintFormat.keyLength(entries, positions[index]);
-        int same = Arrays.mismatch(
-                entries.array(),
-                before,
-                before + HintFormat.keyLength(entries, positions[index - 1]),
-                entries.array(),
-                place,
-                place + length);
-        return same < 0 ? length : Math.min(same + 1, length);
     }
 
     private int keyAt(int place) {

@@ -51,7 +51,7 @@ public final class KeyFilter {
         return (int) Math.min(length, MAX_LENGTH);
     }
 
-    void add(long fingerprint) {
+    public void add(long fingerprint) {
         int block = block(fingerprint, blocks);
         for (int i = 0; i < WORDS; i++) {
             int at = block + 4 * i;

@@ -115,6 +115,19 @@ public final class SortedHint implements AutoCloseable {
         return new HintIterator(this, run, Mapping::readFile);
     }
 
+    /** Returns the entry of a key, or null. For one-off use, like {@link #iterator}. */
+    public @Nullable HintCursor find(byte[] key) throws BadHintException {
+        HintIterator iterator = iterator(0);
+        for (int run = 0; run < runs(); run++) {
+            iterator.reset(this, run);
+            HintCursor entry = iterator.seek(key, key, false);
+            if (entry != null && entry.keyLength() == key.length && entry.hasPrefix(key)) {
+                return entry;
+            }
+        }
+        return null;
+    }
+
     /**
      * Reads all blocks to check the key order and the index.
      *

@@ -145,6 +145,11 @@ final class RecordWindow {
                 RecordFormat.keyLength(buffer, position), RecordFormat.valueLength(buffer, position), expiry);
     }
 
+    /** Returns the checksum, without its mask, of a verified record that is still in the window. */
+    int unmaskedChecksum(long at) {
+        return RecordFormat.storedChecksum(window.buffer(), window.position(at)) ^ ChecksumMask.at(maskSeed, at);
+    }
+
     /** Loads raw bytes. Returns false if they extend past the limit or the end of the file. */
     boolean loadRaw(long at, int length) throws IOException {
         return window.load(at, length);

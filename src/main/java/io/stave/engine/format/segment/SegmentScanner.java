@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Scans a segment to find where its log ends, reading 1 MiB at a time without mapping the file.
+ * Scans a segment to find where its log ends, reading 256 KiB at a time without mapping the file.
  *
  * <p>It only reports the end and the reason for stopping ({@link ScanResult}). The grammar:
  *

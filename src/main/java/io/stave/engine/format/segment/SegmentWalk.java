@@ -57,6 +57,16 @@ public final class SegmentWalk {
         return at;
     }
 
+    /** Continues at the record at {@code offset}. What lies between is neither verified nor, if it is long, read. */
+    public void seek(long offset) {
+        at = offset;
+    }
+
+    /** The unmasked checksum of the record that {@link #next} has just returned. */
+    public int checksum() {
+        return window.unmaskedChecksum(cursor.offset());
+    }
+
     /**
      * Returns the next record, or null at the end. The cursor and its buffer are valid until the next call.
      *

@@ -1,0 +1,97 @@
+package io.stave.engine.merge;
+
+import io.stave.CorruptionException;
+import io.stave.engine.format.segment.KeyEntry;
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.SegmentWalk;
+import io.stave.engine.io.FileWindow;
+import io.stave.engine.io.ReadableFile;
+import io.stave.engine.segments.Segment;
+import java.io.Closeable;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and verifies records of a merge's inputs, in ascending order within each. It reads across short gaps, so the
+ * kernel sees a sequential scan and reads ahead. Every failure is an {@link UnmergeableSegmentException}.
+ */
+final class InputReader implements Closeable {
+
+    private final MergeContext context;
+    private final MergeProgress progress;
+    private final SegmentWalk walk = new SegmentWalk();
+    private @Nullable Segment current;
+    private @Nullable ReadableFile file;
+
+    InputReader(MergeContext context, MergeProgress progress) {
+        this.context = context;
+        this.progress = progress;
+    }
+
+    /** Returns the record that an entry describes, valid until the next call. */
+    RecordCursor read(Segment input, KeyEntry entry) throws UnmergeableSegmentException {
+        RecordCursor record = next(input, entry.offset());
+        if (record == null || record.sequence() != entry.sequence() || record.length() != entry.length()) {
+            String expected = "a record of " + entry.length() + " bytes with version " + entry.sequence();
+            throw damaged(input, new CorruptionException(input.name(), entry.offset(), expected, "another record"));
+        }
+        return record;
+    }
+
+    /** Returns the record at {@code offset} or, if control records are there, after them; null at the end. */
+    @Nullable
+    RecordCursor next(Segment input, long offset) throws UnmergeableSegmentException {
+        try {
+            if (!input.equals(current)) {
+                close();
+                file = context.store().directory().open(input.name());
+                walk.open(file, input, offset, input.length());
+                current = input;
+            }
+            long gap = Math.min(offset - walk.offset(), FileWindow.CAPACITY);
+            walk.seek(offset);
+            RecordCursor record = walk.next();
+            progress.moved(gap + walk.offset() - offset);
+            return record;
+        } catch (CorruptionException e) {
+            throw damaged(input, e);
+        } catch (IOException e) {
+            context.logger()
+                    .warn(
+                            input.name() + " cannot be read and is skipped by this merge: " + e
+                                    + ". It will be retried; check the disk.",
+                            e);
+            throw new UnmergeableSegmentException(input, false);
+        }
+    }
+
+    /** The unmasked checksum of the record that was returned last. */
+    int checksum() {
+        return walk.checksum();
+    }
+
+    /** Reports damage in an input, and returns the exception that excludes it. */
+    UnmergeableSegmentException damaged(Segment input, CorruptionException e) {
+        context.store()
+                .events()
+                .corruption(new CorruptionException(
+                        input.name(),
+                        e.offset(),
+                        e.expected(),
+                        e.actual(),
+                        "The segment is left unmerged; its other keys remain readable. Check the disk. Then close"
+                                + " the store, restore the file if a backup has it, and run 'stave repair'."));
+        return new UnmergeableSegmentException(input, true);
+    }
+
+    /** Closes the current input. The reader stays usable. */
+    @Override
+    public void close() throws IOException {
+        ReadableFile open = file;
+        current = null;
+        file = null;
+        if (open != null) {
+            open.close();
+        }
+    }
+}
