@@ -1,6 +1,8 @@
 package io.stave.cli.common;
 
 import io.stave.Codec;
+import java.time.DateTimeException;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -14,6 +16,7 @@ enum ScalarType {
     LONG(Codec.LONG, "a long (a whole number of 64 bits)", Long::valueOf),
     DOUBLE(Codec.DOUBLE, "a double", Double::valueOf),
     UUID(Codec.UUID, "a UUID", ScalarType::uuid),
+    INSTANT(Codec.INSTANT, "an instant such as 2030-01-31T09:00:00Z", Instant::parse),
     BYTES(Codec.BYTES, "'0x' and pairs of hexadecimal digits", ScalarType::bytes);
 
     private static final String HEX_PREFIX = "0x";
@@ -52,7 +55,7 @@ enum ScalarType {
     Object parse(String text) {
         try {
             return parser.apply(text);
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException | DateTimeException e) {
             throw new IllegalArgumentException("expected " + description + ", got '" + text + "'", e);
         }
     }

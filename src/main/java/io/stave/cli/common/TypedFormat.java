@@ -18,7 +18,7 @@ import picocli.CommandLine.TypeConversionException;
 public final class TypedFormat implements BytesFormat {
 
     /** The names of the types, for help texts. */
-    static final String TYPES = "string, int, long, double, uuid or bytes";
+    static final String TYPES = "string, int, long, double, uuid, instant or bytes";
 
     private static final String RAW = "raw:";
 

@@ -55,6 +55,7 @@ class TypedFormatTest {
             double | fff8000000000000 | NaN
             double | fff8000000000001 | raw:0xfff8000000000001
             uuid | 00112233445566778899aabbccddeeff | 00112233-4455-6677-8899-aabbccddeeff
+            instant | 800000000000000100000002 | 1970-01-01T00:00:01.000000002Z
             bytes | 616e6e | 0x616e6e
             string | 616e6e | ann
             long | 2a | raw:0x2a
@@ -120,6 +121,7 @@ class TypedFormatTest {
             long | 0x2a | expected a long
             int | 2147483648 | expected an int
             uuid | 1-2-3-4-5 | expected a UUID
+            instant | tomorrow | expected an instant
             bytes | ff | hexadecimal digits
             long | raw:0xf | hexadecimal digits
             string,long | ann | expected 2 components (string,long), got 1
