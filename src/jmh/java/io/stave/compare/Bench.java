@@ -24,6 +24,7 @@ public final class Bench {
             ./bench server [TURNS]            the server against Redis, which must be installed: ten minutes
             ./bench cluster [TURNS]           a three-node cluster against etcd; needs etcd and h2load: ten minutes
             ./bench changes [TURNS [DIVISOR]] the change feed against etcd: five minutes; DIVISOR scales it down
+            ./bench queue [TURNS]             eight workers on one job queue against one worker: two minutes
             ./bench report [RUN.json [DOCS]]  the pages and charts from saved results, by default the published ones
             parts (options after a part's name apply only to it):
               in-memory      loads, gets and overwrites with 2 million keys: 25 minutes, 10 GB of disk
@@ -59,6 +60,7 @@ public final class Bench {
                 case "server" -> ServerBench.run(rest);
                 case "cluster" -> ClusterBench.run(rest);
                 case "changes" -> ChangesBench.run(rest);
+                case "queue" -> QueueBench.run(rest);
                 case "report" -> report(rest);
                 default -> fail(USAGE);
             }
