@@ -25,11 +25,7 @@ import org.jspecify.annotations.Nullable;
  * between pages, and the store may change or even be reopened.
  *
  * <pre>{@code
- * try (Range.Cursor<byte[]> keys = store.prefix(prefix).after(lastKey).keys()) {
- *     while (page.size() < 100 && keys.hasNext()) {
- *         page.add(keys.next());
- *     }
- * }
+ * List<Entry> page = store.prefix(prefix).after(lastKey).first(100);
  * }</pre>
  *
  * <p><b>Consistency.</b> A scan of a snapshot returns exactly the snapshot's contents. A scan of a store is weakly

@@ -14,10 +14,10 @@ import java.util.List;
  * @param out the standard output
  * @param err the standard error
  */
-record CommandResult(int code, String out, String err) {
+public record CommandResult(int code, String out, String err) {
 
     /** Runs a command as in a pipe, without colour. */
-    static CommandResult of(Object... arguments) {
+    public static CommandResult of(Object... arguments) {
         return of(Style.PLAIN, arguments);
     }
 

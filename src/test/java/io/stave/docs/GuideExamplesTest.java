@@ -172,6 +172,7 @@ class GuideExamplesTest {
                 "tea/green costs 200",
                 "tea/green changed to 200",
                 "paid: true, bob has 30",
+                "seats sold: 3",
                 "[Order[id=1, customer=ann, item=tea]]");
         assertTrue(printed.lines().toList().containsAll(expected), printed);
     }
