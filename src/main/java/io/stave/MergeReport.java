@@ -10,17 +10,18 @@ import java.util.Objects;
  * @param duration the elapsed time of the merge
  * @param inputs ids of the segments read
  * @param outputs ids of the segments written
- * @param bytesRead bytes read from the inputs
+ * @param bytesRead the total size of the inputs, whose dead records may have been skipped
  * @param bytesWritten bytes written to the outputs
  * @param bytesReclaimed the reduction in total segment size, negative if values were decompressed. Input files are
  *     deleted once their last reader is done
  * @param recordsCopied puts copied, with their versions unchanged
- * @param recordsDropped puts dropped because they were overwritten, deleted or expired
+ * @param recordsDropped puts dropped because they were overwritten, deleted or expired. Includes tombstones that were
+ *     superseded within their segment
  * @param tombstonesKept tombstones copied because a segment outside this merge may hold an older record of their key,
  *     including those written in place of expired puts for the same reason
- * @param tombstonesDropped tombstones dropped because no older record of their key remains
- * @param damagedSegments ids of inputs with a corrupt record. They stay in the store, marked as damaged, and their
- *     intact records remain readable
+ * @param tombstonesDropped tombstones dropped because no older record of their key remains, or a newer one exists
+ * @param damagedSegments ids of inputs in which a corrupt record was found. They stay in the store, marked as damaged,
+ *     and their intact records remain readable
  * @param unreadableSegments ids of inputs that could not be read, for example because of a disk error. They are left
  *     unchanged, and the next merge retries them
  * @since 0.1

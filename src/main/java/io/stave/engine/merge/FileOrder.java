@@ -16,6 +16,11 @@ final class FileOrder {
 
     private static final int ENTRIES_PER_BUCKET = 4;
 
+    /** The entries are scattered over the batch, so they are loaded in groups whose cache misses overlap. */
+    private static final int PREFETCHED_ENTRIES = 64;
+
+    private final HintBatch batch;
+
     /** Each position, followed by the index of its entry. */
     private final long[] words;
 
@@ -24,22 +29,27 @@ final class FileOrder {
     private int sorted;
     private int next;
 
+    @SuppressWarnings("UnusedVariable")
+    private long prefetched; // keeps the loads from being optimized away
+
     /** {@code starts} has the position of each input if all were concatenated. */
     FileOrder(HintBatch batch, long[] starts, MergeProgress progress) {
+        this.batch = batch;
         int count = batch.count();
         long first = Long.MAX_VALUE;
         long last = 0;
+        long[] positions = new long[count];
         for (int i = 0; i < count; i++) {
-            long position = position(batch, i, starts);
-            first = Math.min(first, position);
-            last = Math.max(last, position);
+            positions[i] = starts[batch.segment(i)] + batch.entry(i).offset();
+            first = Math.min(first, positions[i]);
+            last = Math.max(last, positions[i]);
+            progress.advance(MergeProgress.ORDER);
         }
         words = new long[count];
         bucketEnds = new int[count / ENTRIES_PER_BUCKET + 1];
         int shift = Long.SIZE - Long.numberOfLeadingZeros(Math.max(0, last - first) / bucketEnds.length);
-        for (int i = 0; i < count; i++) {
-            bucketEnds[(int) ((position(batch, i, starts) - first) >>> shift)]++;
-            progress.advance(MergeProgress.ORDER);
+        for (long position : positions) {
+            bucketEnds[(int) ((position - first) >>> shift)]++;
         }
         for (int i = 0, start = 0; i < bucketEnds.length; i++) { // each bucket starts empty
             int size = bucketEnds[i];
@@ -47,14 +57,10 @@ final class FileOrder {
             start += size;
         }
         for (int i = 0; i < count; i++) {
-            long position = position(batch, i, starts) - first;
+            long position = positions[i] - first;
             words[bucketEnds[(int) (position >>> shift)]++] = position << INDEX_BITS | i;
             progress.advance(MergeProgress.ORDER);
         }
-    }
-
-    private static long position(HintBatch batch, int index, long[] starts) {
-        return starts[batch.segment(index)] + batch.entry(index).offset();
     }
 
     /** Returns the index of the next entry, or -1 at the end. */
@@ -62,10 +68,19 @@ final class FileOrder {
         if (next == words.length) {
             return -1;
         }
-        while (next == sorted) {
-            sorted = bucketEnds[bucket++];
-            Arrays.sort(words, next, sorted);
+        if (next == sorted) {
+            while (sorted < Math.min(words.length, next + PREFETCHED_ENTRIES)) {
+                Arrays.sort(words, sorted, bucketEnds[bucket]);
+                sorted = bucketEnds[bucket++];
+            }
+            for (int i = next; i < sorted; i++) {
+                prefetched += batch.prefetch(index(i));
+            }
         }
-        return (int) words[next++] & ((1 << INDEX_BITS) - 1);
+        return index(next++);
+    }
+
+    private int index(int rank) {
+        return (int) words[rank] & ((1 << INDEX_BITS) - 1);
     }
 }

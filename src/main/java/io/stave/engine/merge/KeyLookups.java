@@ -38,8 +38,9 @@ final class KeyLookups {
     }
 
     /** Hashes an entry's key, which is looked up by the next {@link #flush} at the latest. */
+    @SuppressWarnings("ByteBufferBackingArray") // read windows are whole heap buffers
     void add(KeyEntry entry, int segment) {
-        hash.hash(entry.buffer(), entry.keyPosition(), entry.keyLength(), fingerprint);
+        hash.hash(entry.buffer().array(), entry.keyPosition(), entry.keyLength(), fingerprint);
         queue.add(entry, fingerprint.high, fingerprint.low, segment);
         if (queue.count() == ReadPath.PREFETCH_BATCH) {
             flush();

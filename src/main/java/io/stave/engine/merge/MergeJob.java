@@ -67,6 +67,9 @@ final class MergeJob {
 
     private int batches;
 
+    /** The work that was planned for the rule and not done yet. */
+    private long unspentRuleWork;
+
     /** Where each input would start if they were concatenated in the order of copying. */
     private final long[] starts;
 
@@ -107,7 +110,7 @@ final class MergeJob {
         List<Segment> others =
                 live.stream().filter(segment -> !merged.contains(segment)).toList();
         this.rule = new TombstoneRule(context.store().hash(), others, work -> {
-            progress.plan(work);
+            unspentRuleWork -= work;
             progress.advance(work);
         });
     }
@@ -175,9 +178,6 @@ final class MergeJob {
         batches++;
         batch.mergeRuns(() -> progress.advance(MergeProgress.COMPARISON));
         dropTombstones();
-        for (int i = 0; i < batch.count(); i++) {
-            batchBytes += lengthOfCopy(batch.entry(i));
-        }
         FileOrder order = new FileOrder(batch, starts, progress);
         for (int i = order.next(); i >= 0; i = order.next()) {
             append(i, group, recoder);
@@ -188,17 +188,21 @@ final class MergeJob {
         BitSet candidates = new BitSet();
         for (int i = 0; i < batch.count(); i++) {
             KeyEntry entry = batch.entry(i);
+            batchBytes += lengthOfCopy(entry);
             if (entry.tombstone() && entry.sequence() > context.retainAfter()) {
                 retainedAny = true;
             } else if (entry.tombstone()) {
                 candidates.set(i);
             }
         }
+        unspentRuleWork = rule.estimateWork(candidates.cardinality());
+        progress.plan(unspentRuleWork);
         BitSet droppable = rule.droppable(batch, candidates);
-        droppable.stream()
-                .forEach(i ->
-                        newestDropped = Math.max(newestDropped, batch.entry(i).sequence()));
-        progress.plan(-MergeProgress.surviving(droppable.cardinality(), 0));
+        for (int i = droppable.nextSetBit(0); i >= 0; i = droppable.nextSetBit(i + 1)) {
+            newestDropped = Math.max(newestDropped, batch.entry(i).sequence());
+            batchBytes -= lengthOfCopy(batch.entry(i));
+        }
+        progress.plan(-unspentRuleWork - MergeProgress.surviving(droppable.cardinality(), 0));
         batch.remove(droppable);
     }
 

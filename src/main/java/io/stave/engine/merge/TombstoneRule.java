@@ -43,6 +43,11 @@ final class TombstoneRule {
         this.worked = worked;
     }
 
+    /** Estimates the cost of evaluating this many tombstones, if each needs one search. */
+    long estimateWork(int tombstones) {
+        return tombstones * ((long) PROBE * others.size() + SEARCH);
+    }
+
     /** Returns those of the {@code tombstones}, which are indexes into the batch, that shadow nothing. */
     BitSet droppable(HintBatch batch, BitSet tombstones) {
         BitSet droppable = (BitSet) tombstones.clone();

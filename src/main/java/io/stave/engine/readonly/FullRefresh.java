@@ -111,7 +111,7 @@ final class FullRefresh {
         long[] ends = log.ends(unsealedSegments, manifest, thorough);
         for (int i = 0; i < ends.length; i++) {
             UnsealedSegment unsealed = unsealedSegments.get(i);
-            if (ends[i] > unsealed.shown()) {
+            if (ends[i] > unsealed.visibleEnd()) {
                 parts.add(new SyncedPrefix(unsealed, ends[i], mappedSegments.pin(unsealed, ends[i])));
             }
         }
@@ -183,7 +183,7 @@ final class FullRefresh {
                     unsealed.header().storeId(),
                     unsealed.id(),
                     part.mapping,
-                    unsealed.shown(),
+                    unsealed.visibleEnd(),
                     result.minSequence(),
                     unsealed.lastPublished()));
             unsealedScanned++;

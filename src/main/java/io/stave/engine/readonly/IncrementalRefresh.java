@@ -134,7 +134,7 @@ final class IncrementalRefresh {
         for (UnsealedSegment segment : unsealedSegments) {
             ListedSegment entry = entry(segment);
             long end = entry.isSealed() ? entry.length() : ends[unsealed.indexOf(segment)];
-            if (end > segment.shown()) {
+            if (end > segment.visibleEnd()) {
                 tails.add(new Tail(
                         segment, entry.isSealed() ? mappedSegments.pin(entry) : mappedSegments.pin(segment, end), end));
             }

@@ -86,9 +86,9 @@ public final class LogTailer {
     private boolean hasGrown(List<UnsealedSegment> unsealedSegments) throws IOException {
         for (UnsealedSegment unsealed : unsealedSegments) {
             try (ReadableFile file = directory.open(SegmentNames.segment(unsealed.id()))) {
-                if (!zerosFollow(file, unsealed.shown())) {
+                if (!zerosFollow(file, unsealed.visibleEnd())) {
                     ScanResult rest =
-                            scanner.follow(file, unsealed.header(), unsealed.shown(), unsealed.lastPublished());
+                            scanner.follow(file, unsealed.header(), unsealed.visibleEnd(), unsealed.lastPublished());
                     if (rest.records() > 0 || !rest.clean()) {
                         return rest.records() > 0; // the log ends at a torn write
                     }
@@ -100,7 +100,7 @@ public final class LogTailer {
 
     private static long[] visibleEnds(List<UnsealedSegment> unsealedSegments, Map<Long, Long> ends) {
         return unsealedSegments.stream()
-                .mapToLong(unsealed -> Math.max(unsealed.shown(), ends.getOrDefault(unsealed.id(), 0L)))
+                .mapToLong(unsealed -> Math.max(unsealed.visibleEnd(), ends.getOrDefault(unsealed.id(), 0L)))
                 .toArray();
     }
 
@@ -119,7 +119,7 @@ public final class LogTailer {
                             unsealed,
                             unsealedSegments.subList(i + 1, unsealedSegments.size()))
                     : unsealed.synced();
-            ends[i] = Math.max(unsealed.shown(), end);
+            ends[i] = Math.max(unsealed.visibleEnd(), end);
         }
         return ends;
     }
@@ -225,7 +225,7 @@ public final class LogTailer {
         ScanResult result = scanner.resume(
                 new MappedFile(name, mapping),
                 unsealed.header(),
-                unsealed.shown(),
+                unsealed.visibleEnd(),
                 unsealed.lastPublished(),
                 end,
                 record -> {

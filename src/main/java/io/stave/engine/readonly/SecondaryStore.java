@@ -281,9 +281,9 @@ public final class SecondaryStore {
         try {
             ensureOpen();
             checkNotInWalk();
-            SecondaryView shown = view;
+            SecondaryView previous = view;
             try (MappedSegments mappedSegments = new MappedSegments(directory)) {
-                return refresh(shown, mappedSegments);
+                return refresh(previous, mappedSegments);
             }
         } catch (CorruptionException e) {
             throw events.corruption(e);
@@ -292,9 +292,9 @@ public final class SecondaryStore {
         }
     }
 
-    private boolean refresh(SecondaryView shown, MappedSegments mappedSegments) throws IOException {
+    private boolean refresh(SecondaryView previous, MappedSegments mappedSegments) throws IOException {
         try {
-            return attempt(manifests, manifests.read(), listed -> plan(shown, listed, mappedSegments))
+            return attempt(manifests, manifests.read(), listed -> plan(previous, listed, mappedSegments))
                     .apply();
         } finally {
             // Also on failure, because some mappings may already be in use.
@@ -302,22 +302,22 @@ public final class SecondaryStore {
         }
     }
 
-    private PreparedRefresh plan(SecondaryView shown, Manifest manifest, MappedSegments mappedSegments)
+    private PreparedRefresh plan(SecondaryView previous, Manifest manifest, MappedSegments mappedSegments)
             throws IOException {
-        boolean descends = Lineage.descends(directory, manifest, shown);
+        boolean descends = Lineage.descends(directory, manifest, previous);
         if (descends && !halfRefreshed) {
-            IncrementalRefresh refresh = new IncrementalRefresh(directory, hash, log, reads, shown, manifest);
+            IncrementalRefresh refresh = new IncrementalRefresh(directory, hash, log, reads, previous, manifest);
             if (refresh.plan(mappedSegments)) {
                 return () -> apply(refresh, manifest);
             }
         }
         firstLoad.await(); // the load reads mappings that this refresh will release
         if (descends) {
-            shown.listed().forEach(mappedSegments::reuse);
+            previous.listed().forEach(mappedSegments::reuse);
         }
         FullRefresh load = new FullRefresh(directory, hash, log, reclaimer::retire, manifest, mappedSegments, settings);
         load.pin(!descends);
-        return () -> replace(shown, load.loadFully().withMinVersion(descends ? shown.version() : 0));
+        return () -> replace(previous, load.loadFully().withMinVersion(descends ? previous.version() : 0));
     }
 
     private void loadFailed(Throwable failure) {
@@ -346,18 +346,18 @@ public final class SecondaryStore {
         return refresh.hasChanges() || view.version() != before;
     }
 
-    private boolean replace(SecondaryView shown, SecondaryView loaded) {
+    private boolean replace(SecondaryView previous, SecondaryView loaded) {
         SecondaryView next = includeDroppedDeletes(loaded);
         completeFrom = completeFrom(next);
         reads.publish(new ReadPath.View(null, next.keydir(), next.segments()));
         view = next;
 
         halfRefreshed = false;
-        shown.closeHints();
-        List<Mapping> unused = shown.mappingsWithout(next);
+        previous.closeHints();
+        List<Mapping> unused = previous.mappingsWithout(next);
         reclaimer.retire(() -> {
             unused.forEach(Mapping::release);
-            shown.freeKeydir();
+            previous.freeKeydir();
         });
         return true;
     }
@@ -432,8 +432,8 @@ public final class SecondaryStore {
     /** Like {@link #version}, but 0 while reads have already switched to a keydir that the version may not describe. */
     @SuppressWarnings("ReferenceEquality") // identity is meant
     public long published() {
-        SecondaryView shown = view();
-        return shown.segments() == reads.liveSegments() ? shown.version() : 0;
+        SecondaryView previous = view();
+        return previous.segments() == reads.liveSegments() ? previous.version() : 0;
     }
 
     public Stats stats() {
@@ -444,8 +444,8 @@ public final class SecondaryStore {
 
     public Stats peekStats() {
         ensureOpen();
-        SecondaryView shown = view;
-        return stats.of(shown.keydir(), shown.segments(), shown.version());
+        SecondaryView previous = view;
+        return stats.of(previous.keydir(), previous.segments(), previous.version());
     }
 
     private void ensureOpen() {

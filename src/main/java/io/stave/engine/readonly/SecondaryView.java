@@ -47,11 +47,11 @@ record SecondaryView(
     }
 
     /**
-     * Returns this view with a version of at least {@code shown}. The version must not go backward when a merge drops
-     * the newest record.
+     * Returns this view with a version of at least {@code minVersion}. The version must not go backward when a merge
+     * drops the newest record.
      */
-    SecondaryView withMinVersion(long shown) {
-        return new SecondaryView(manifest, memory, load, segments, listed, unsealed, Math.max(version, shown));
+    SecondaryView withMinVersion(long minVersion) {
+        return new SecondaryView(manifest, memory, load, segments, listed, unsealed, Math.max(version, minVersion));
     }
 
     KeyDirectory keydir() {

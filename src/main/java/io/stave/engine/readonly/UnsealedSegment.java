@@ -13,13 +13,13 @@ import java.nio.ByteOrder;
  * A reader's progress through a segment that another process is appending to. Confined to the refreshing thread.
  *
  * <pre>
- *   header | shown: synced and in the keydir | walked: complete records, not yet synced | being written | zeros
+ *   header | visible: synced and in the keydir | walked: complete records, not yet synced | being written | zeros
  * </pre>
  */
 public final class UnsealedSegment {
 
     private final SegmentHeader header;
-    private long shown = SegmentHeader.LENGTH;
+    private long visibleEnd = SegmentHeader.LENGTH;
     private long lastPublished;
     private long synced;
     private long walked;
@@ -47,8 +47,8 @@ public final class UnsealedSegment {
     }
 
     /** The offset below which records are visible. */
-    public long shown() {
-        return shown;
+    public long visibleEnd() {
+        return visibleEnd;
     }
 
     /** The sequence of the last visible record, or less than the header's base sequence if there is none. */
@@ -58,7 +58,7 @@ public final class UnsealedSegment {
 
     /** Makes the records below {@code end} visible. */
     public void publish(long end, long lastSequence) {
-        shown = end;
+        visibleEnd = end;
         lastPublished = lastSequence;
         shownOffset = replayedOffset;
         shownChecksum = replayedChecksum;
@@ -114,7 +114,7 @@ public final class UnsealedSegment {
      * Discards progress beyond the visible records, since a failed append may have been rolled back and overwritten.
      */
     public void walkAgain() {
-        walked = shown;
+        walked = visibleEnd;
         lastWalked = lastPublished;
     }
 }

@@ -10,6 +10,7 @@ import io.stave.engine.format.segment.SegmentCompression;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ChecksumMask;
+import io.stave.engine.io.PageCache;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.io.WritableFile;
@@ -196,16 +197,20 @@ public final class SegmentWriter implements Closeable {
         buffer.position(at + length);
     }
 
-    /** Writes out the buffer and ensures room for a record of {@code next} bytes. */
+    /**
+     * Writes out the buffer and ensures room for a record of {@code next} bytes. Unless this is the end, it holds back
+     * a partial piece, which the page cache would have to allocate in single pages.
+     */
     private void flush(int next) throws IOException {
-        buffer.flip();
-        int bytes = buffer.limit();
-        output.write(file, buffer, written);
+        int end = buffer.position();
+        int partial = (int) (length() % PageCache.PIECE);
+        int bytes = next > 0 && partial < end && partial + next <= buffer.capacity() ? end - partial : end;
+        output.write(file, buffer.position(0).limit(bytes), written);
         written += bytes;
+        buffer.limit(end).position(bytes).compact();
         if (next > buffer.capacity()) {
             buffer = ByteBuffer.allocate(next).order(ByteOrder.LITTLE_ENDIAN);
         }
-        buffer.clear();
     }
 
     /** Flushes and fsyncs the file, and returns its MANIFEST entry. */

@@ -91,6 +91,23 @@ final class MergeScripts {
         script.merge();
     }
 
+    /** Tombstones are dropped because of newer, unsynced puts, which must then hide the older ones. */
+    static void supersededTombstones(ScriptedStore script) {
+        script.open();
+        script.put(0, 1700);
+        script.put(1, 1700);
+        script.put(2, 3200);
+        script.delete(0);
+        script.delete(1);
+        script.put(3, 3200);
+        script.useDurability(Durability.OS);
+        script.put(0, 60);
+        script.put(1, 60);
+        script.merge(2L);
+        script.delete(1);
+        script.merge(3L);
+    }
+
     /** Segments that hold mostly tombstones. */
     static void tombstones(ScriptedStore script) {
         script.open();

@@ -34,6 +34,7 @@ enum Workload {
     MERGE_TWICE(MergeScripts::twice),
     MERGE_PARTIAL(MergeScripts::partial),
     MERGE_TOMBSTONES(MergeScripts::tombstones),
+    MERGE_SUPERSEDED_TOMBSTONES(MergeScripts::supersededTombstones),
     MERGE_EXPIRED(MergeScripts::expired),
     MERGE_WITH_UNSYNCED_WRITES(MergeScripts::withUnsyncedWrites),
     MERGE_WITH_SNAPSHOTS(MergeScripts::withOpenSnapshots),

@@ -17,6 +17,7 @@ import org.agrona.collections.IntArrayList;
  *   +------------------+-------+---------+-------
  * </pre>
  */
+@SuppressWarnings("ByteBufferBackingArray") // whole heap buffers, so their array offset is 0
 public final class HintBatch {
 
     private static final int HIGH = -16;
@@ -32,7 +33,7 @@ public final class HintBatch {
 
     public HintBatch() {}
 
-    /** Adds a copy of an entry. */
+    /** Adds a copy of an entry, which must be on the heap. */
     public void add(KeyEntry entry, long high, int low, int segment) {
         int at = end + PREFIX_LENGTH;
         end = at + HintFormat.entryLength(entry.flags(), entry.keyLength());
@@ -43,7 +44,11 @@ public final class HintBatch {
             positions = Arrays.copyOf(positions, count + count / 2 + 1);
         }
         entries.putLong(at + HIGH, high).putInt(at + LOW, low).putInt(at + SEGMENT, segment);
-        HintFormat.putEntry(entries, at, entry);
+        if (entry instanceof HintCursor encoded) {
+            System.arraycopy(encoded.buffer().array(), encoded.position(), entries.array(), at, end - at);
+        } else {
+            HintFormat.putEntry(entries, at, entry);
+        }
         positions[count++] = at;
     }
 
@@ -72,6 +77,12 @@ public final class HintBatch {
 
     public int segment(int index) {
         return entries.getInt(positions[index] + SEGMENT);
+    }
+
+    /** Loads an entry's fields into the CPU cache. The caller must consume the meaningless result. */
+    public int prefetch(int index) {
+        int at = positions[index];
+        return entries.array()[at + HIGH] + entries.array()[at + HintFormat.ENTRY_HEADER_LENGTH];
     }
 
     /** Turns an entry into a tombstone with the same key, sequence, offset and record length. */

@@ -53,9 +53,10 @@ public final class KeyFilter {
 
     public void add(long fingerprint) {
         int block = block(fingerprint, blocks);
-        for (int i = 0; i < WORDS; i++) {
+        for (int i = 0; i < WORDS; i += 2) {
             int at = block + 4 * i;
-            words.putInt(at, words.getInt(at) | bit(fingerprint, i));
+            long bits = Integer.toUnsignedLong(bit(fingerprint, i)) | (long) bit(fingerprint, i + 1) << Integer.SIZE;
+            words.putLong(at, words.getLong(at) | bits);
         }
     }
 

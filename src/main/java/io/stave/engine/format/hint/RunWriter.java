@@ -15,6 +15,7 @@ import java.util.Arrays;
  * Writes a hint file from runs of entries in key order: under a temporary name, header last, then synced and renamed.
  * No key may be added twice. Not thread-safe.
  */
+@SuppressWarnings("ByteBufferBackingArray") // whole heap buffers, so their array offset is 0
 public final class RunWriter implements Closeable {
 
     /** The minimum ratio of a block's size to the length of the next block's fence key. */
@@ -96,7 +97,7 @@ public final class RunWriter implements Closeable {
         if (block.capacity() < at + length + HintFormat.CHECKSUM_LENGTH) {
             block = HintFormat.allocate(HintFormat.MAX_BLOCK).put(0, block, 0, at);
         }
-        block.put(at, entry.buffer(), entry.position(), length);
+        System.arraycopy(entry.buffer().array(), entry.position(), block.array(), at, length);
         lastKey = HintFormat.keyPosition(at, entry.flags());
         lastKeyLength = entry.keyLength();
         payload += length;
@@ -105,7 +106,6 @@ public final class RunWriter implements Closeable {
     }
 
     /** Returns the length of the shortest prefix that distinguishes an entry's key from the last one. */
-    @SuppressWarnings("ByteBufferBackingArray") // whole heap buffers, so their array offset is 0
     private int separator(HintCursor entry) {
         int key = entry.keyPosition();
         int length = entry.keyLength();
