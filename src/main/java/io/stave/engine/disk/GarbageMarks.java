@@ -34,8 +34,8 @@ public record GarbageMarks(long low, long full, long high) {
         long max = Math.min(policy.deadBytes(), atRatio(policy.maxDeadRatio(), kept));
         // Garbage fluctuates by about this much within a round, which must not reach the next mark.
         long step = Math.max(sizing.of(total), total / SegmentSizing.SHARES) / 2;
-        long full = low + Math.max(step, Math.min(max - low, optional));
-        return new GarbageMarks(low, full, Math.max(full + step, Math.min(policy.deadBytes(), MIN_HIGH)));
+        long high = low + Math.max(2 * step, Math.min(max - low, optional));
+        return new GarbageMarks(low, high - step, Math.max(high, Math.min(policy.deadBytes(), MIN_HIGH)));
     }
 
     /** The most garbage beyond the low mark that fits on a volume with {@code spare} bytes available to puts. */

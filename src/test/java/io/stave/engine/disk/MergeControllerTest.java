@@ -95,13 +95,13 @@ class MergeControllerTest {
 
     @Test
     void writersWaitOnlyAboveTheHighMark() {
-        garbage(0.405);
+        garbage(0.395);
         assertFalse(writersWait());
-        garbage(0.42);
+        garbage(0.405);
         assertTrue(writersWait());
         assertTrue(controller.throttling());
         assertEquals(GROUP_TIMEOUT, controller.lastWaitNanos());
-        garbage(0.405);
+        garbage(0.395);
         assertFalse(writersWait());
         assertFalse(controller.throttling());
         assertEquals(0, controller.lastWaitNanos());
@@ -232,7 +232,7 @@ class MergeControllerTest {
         SegmentAppender active =
                 SegmentAppender.create(new SimulatedDirectory(), header, 16 * MIB, mapping -> {}, Runnable::run);
         segments.add(active.segment());
-        garbage(0.405);
+        garbage(0.395);
         active.advance(4 * MIB - SegmentHeader.LENGTH, 100);
         assertFalse(writersWait(), "this garbage becomes reclaimable at the next seal");
         active.advance(8 * MIB, 200);
@@ -251,7 +251,7 @@ class MergeControllerTest {
         garbage(0.1);
         double before = pace(Priority.BACKGROUND);
         assertEquals(MergeController.MIN_PACE, before, 0.001);
-        for (double ratio : new double[] {0.28, 0.32, 0.36, 0.401}) {
+        for (double ratio : new double[] {0.28, 0.32, 0.36, 0.395}) {
             garbage(ratio);
             double now = pace(Priority.BACKGROUND);
             assertTrue(now > before);

@@ -78,6 +78,7 @@ public final class GateDirectory implements StoreDirectory {
     private volatile long usable = -1;
 
     private volatile boolean resident = true;
+    private volatile boolean syncs = true;
 
     public GateDirectory(StoreDirectory directory) {
         this.directory = directory;
@@ -150,6 +151,11 @@ public final class GateDirectory implements StoreDirectory {
     /** Sets whether mappings report their pages as resident; the default is true. */
     public void resident(boolean claim) {
         resident = claim;
+    }
+
+    /** Shows fsyncs to the rules, but does not execute them. */
+    public void skipSyncs() {
+        syncs = false;
     }
 
     public static boolean segment(String name) {
@@ -245,7 +251,9 @@ public final class GateDirectory implements StoreDirectory {
     @Override
     public void forceNames() throws IOException {
         beforeForce(FileOp.FORCE_NAMES, "");
-        directory.forceNames();
+        if (syncs) {
+ directory.forceNames();
+}
     }
 
     @Override
@@ -261,7 +269,9 @@ public final class GateDirectory implements StoreDirectory {
     @Override
     public void force(String name) throws IOException {
         beforeForce(FileOp.FORCE, name);
-        directory.force(name);
+        if (syncs) {
+ directory.force(name);
+}
     }
 
     @Override
@@ -349,7 +359,9 @@ public final class GateDirectory implements StoreDirectory {
         @Override
         public void force() throws IOException {
             beforeForce(FileOp.FORCE, name());
-            file.force();
+        if (syncs) {
+ file.force();
+}
         }
 
         @Override
