@@ -243,6 +243,7 @@ class ApplicationStoreTest {
                     assertThrows(CorruptionException.class, () -> entries.forEach(entry -> {}))
                             .getMessage());
         }
+        assertHas("'stave verify' names", CommandResult.of("scan", store).err());
         assertEquals(List.of("[users] bob", "[users2] ada"), find("\\[.*", run(3, "verify", store)));
     }
 

@@ -65,7 +65,8 @@ class ManifestRepairTest {
     void missingManifestIsRebuilt() throws IOException {
         Files.delete(manifest);
         assertContains("stave repair", sample.run(3, "merge"));
-        assertRefusedUntilRepaired();
+        assertFalse(sample.run(3, "repair", "--dry-run").contains("quarantine"));
+        assertFalse(assertRefusedUntilRepaired().contains("quarantine"));
     }
 
     @Test
@@ -74,7 +75,8 @@ class ManifestRepairTest {
         for (Path hint : sample.files(".hint")) {
             Files.delete(hint);
         }
-        assertRefusedUntilRepaired();
+        assertContains("quarantine", sample.run(3, "repair", "--dry-run"));
+        assertContains("quarantine", assertRefusedUntilRepaired());
         assertArrayEquals(damaged, Files.readAllBytes(sample.path.resolve("quarantine/MANIFEST")));
     }
 

@@ -15,12 +15,14 @@ import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
 import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.HintRebuild;
 import io.stave.engine.repair.KeyRecord;
 import io.stave.engine.repair.Repair;
 import io.stave.engine.repair.RepairPlan;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -95,11 +97,7 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
         }
 
         boolean isEmpty() {
-            return !usesQuarantine() && hints.isEmpty() && tables.isEmpty() && blobs.isEmpty();
-        }
-
-        boolean usesQuarantine() {
-            return !segments.isEmpty() || manifest != null;
+            return segments.isEmpty() && manifest == null && hints.isEmpty() && tables.isEmpty() && blobs.isEmpty();
         }
 
         /**
@@ -246,10 +244,23 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
         if (found.keys() != null) {
             printer.line(style.good(style.tick()) + " the store is writable again, with "
                     + Units.counted(found.keys(), "key")
-                    + (found.usesQuarantine() ? "; the damaged files are in " + quarantine : ""));
-        } else if (found.usesQuarantine()) {
+                    + (usesQuarantine(found) ? "; the damaged files are in " + quarantine : ""));
+        } else if (usesQuarantine(found)) {
             printer.line("the damaged files would be copied to " + quarantine);
         }
+    }
+
+    /** Rebuilding a missing MANIFEST usually sets no file aside. */
+    private boolean usesQuarantine(Findings found) {
+        RebuiltManifest manifest = found.manifest();
+        if (found.done()) {
+            String[] kept = store().resolve(Repair.QUARANTINE).toFile().list();
+            return (!found.segments().isEmpty() || manifest != null) && kept != null && kept.length > 0;
+        }
+        return !found.segments().isEmpty()
+                || (manifest != null
+                        && (Files.exists(store().resolve(ManifestFile.NAME))
+                                || !manifest.leftovers().isEmpty()));
     }
 
     private static String total(Findings found) {

@@ -19,7 +19,7 @@ public abstract class ReportingVisitor implements StoredRecord.Visitor {
 
     @Override
     public final void damaged(CorruptionException damage, long bytesLeftOut) {
-        report(damage, Units.counted(bytesLeftOut, "byte"));
+        report(damage, Units.counted(bytesLeftOut, "byte") + ", whose keys 'stave verify' names");
     }
 
     /** Reports damage and what was skipped because of it. */

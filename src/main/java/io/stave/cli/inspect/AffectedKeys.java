@@ -189,5 +189,11 @@ public record AffectedKeys(
                     .dim("and " + Units.count(count - MAX_ROWS) + " more; --json lists up to "
                             + Units.count(MAX_KEYS)));
         }
+        if (recordsDamaged) {
+            printer.line(
+                    printer.style()
+                            .dim(
+                                    "a key that has been overwritten or deleted since has lost nothing; 'stave hint find' shows its newest record"));
+        }
     }
 }
