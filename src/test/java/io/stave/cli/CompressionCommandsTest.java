@@ -113,7 +113,7 @@ class CompressionCommandsTest {
 
         String repair = run("repair", store);
         assertContains(repair, finding, "the repair restores it", "with 300 keys");
-        assertFalse(repair.contains("lost"), repair);
+        assertFalse(repair.replace("lost in total 0 keys", "").contains("lost"), repair);
         run("verify", store);
     }
 
