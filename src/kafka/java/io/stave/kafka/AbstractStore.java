@@ -1,0 +1,117 @@
+package io.stave.kafka;
+
+import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.utils.Bytes;
+import org.apache.kafka.streams.errors.InvalidStateStoreException;
+import org.apache.kafka.streams.processor.StateStore;
+import org.apache.kafka.streams.processor.StateStoreContext;
+import org.apache.kafka.streams.query.Position;
+import org.apache.kafka.streams.query.PositionBound;
+import org.apache.kafka.streams.query.Query;
+import org.apache.kafka.streams.query.QueryConfig;
+import org.apache.kafka.streams.query.QueryResult;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The lifecycle of a state store. Kafka initializes a closed store again when it revives a task. */
+abstract class AbstractStore implements StateStore {
+    private static final Logger LOG = LoggerFactory.getLogger(AbstractStore.class);
+
+    final Layout layout;
+    private final String name;
+    private volatile @Nullable Storage storage;
+    private Runnable removeMetrics = () -> {};
+
+    AbstractStore(String name, Layout layout) {
+        this.name = name;
+        this.layout = layout;
+    }
+
+    @Override
+    public final void init(StateStoreContext context, StateStore root) {
+        Storage opened = Storage.open(name, layout, context);
+        storage = opened;
+        try {
+            removeMetrics = StoreMetrics.register(name, opened, context);
+            context.register(root, KafkaInternals.restoreCallback(opened::restore));
+        } catch (RuntimeException e) {
+            // Kafka closes only registered stores.
+            close();
+            throw e;
+        }
+    }
+
+    final Storage storage() {
+        Storage current = storage;
+        if (current == null || !current.isOpen()) {
+            throw new InvalidStateStoreException("State store " + name + " is not open");
+        }
+        return current;
+    }
+
+    /** Whether a range of keys is empty because its bounds are in the wrong order. */
+    final boolean reversed(@Nullable Bytes from, @Nullable Bytes to) {
+        boolean reversed = from != null && to != null && from.compareTo(to) > 0;
+        if (reversed) {
+            LOG.warn("A range of store {} is empty because its serialized bounds are in the wrong order", name);
+        }
+        return reversed;
+    }
+
+    @Override
+    public final String name() {
+        return name;
+    }
+
+    @Override
+    public final boolean persistent() {
+        return true;
+    }
+
+    @Override
+    public final boolean isOpen() {
+        Storage current = storage;
+        return current != null && current.isOpen();
+    }
+
+    @Override
+    @SuppressWarnings("deprecation") // Kafka 4 keeps the offsets in a file unless this is overridden
+    public final boolean managesOffsets() {
+        return true;
+    }
+
+    @Override
+    public final @Nullable Long committedOffset(TopicPartition changelog) {
+        return storage().committedOffset(changelog);
+    }
+
+    @Override
+    public final void commit(Map<TopicPartition, Long> changelogOffsets) {
+        if (isOpen()) {
+            storage().commit(changelogOffsets);
+        }
+    }
+
+    @Override
+    public final Position getPosition() {
+        Storage current = storage;
+        return current == null ? Position.emptyPosition() : current.position();
+    }
+
+    @Override
+    public final <R> QueryResult<R> query(Query<R> query, PositionBound bound, QueryConfig config) {
+        return storage().query(query, bound, config, this);
+    }
+
+    @Override
+    public final void close() {
+        removeMetrics.run();
+        removeMetrics = () -> {};
+        Storage current = storage;
+        if (current != null) {
+            current.close();
+        }
+    }
+}

@@ -1,0 +1,116 @@
+package io.stave.kafka;
+
+import io.stave.kafka.Scan.Selection;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import org.apache.kafka.common.serialization.Serializer;
+import org.apache.kafka.common.utils.Bytes;
+import org.apache.kafka.streams.KeyValue;
+import org.apache.kafka.streams.state.HeadersBytesStore;
+import org.apache.kafka.streams.state.KeyValueIterator;
+import org.apache.kafka.streams.state.KeyValueStore;
+import org.apache.kafka.streams.state.TimestampedBytesStore;
+import org.jspecify.annotations.Nullable;
+
+/** A key-value store. The subclasses tell Kafka which format its values have. */
+class StaveKeyValueStore extends AbstractStore implements KeyValueStore<Bytes, byte[]> {
+
+    static final class Timestamped extends StaveKeyValueStore implements TimestampedBytesStore {
+        Timestamped(String name, Layout layout) {
+            super(name, layout);
+        }
+    }
+
+    static final class WithHeaders extends StaveKeyValueStore implements HeadersBytesStore {
+        WithHeaders(String name, Layout layout) {
+            super(name, layout);
+        }
+    }
+
+    StaveKeyValueStore(String name, Layout layout) {
+        super(name, layout);
+    }
+
+    @Override
+    public byte @Nullable [] get(Bytes key) {
+        return storage().get(Layout.stored(key.get()));
+    }
+
+    @Override
+    public void put(Bytes key, byte @Nullable [] value) {
+        storage().put(Layout.stored(key.get()), value);
+    }
+
+    @Override
+    public byte @Nullable [] putIfAbsent(Bytes key, byte @Nullable [] value) {
+        byte[] present = get(key);
+        if (present == null && value != null) {
+            put(key, value);
+        }
+        return present;
+    }
+
+    @Override
+    public void putAll(List<KeyValue<Bytes, byte[]>> entries) {
+        storage().runLocked(() -> entries.forEach(entry -> put(entry.key, entry.value)));
+    }
+
+    @Override
+    public byte @Nullable [] delete(Bytes key) {
+        byte[] present = get(key);
+        put(key, null);
+        return present;
+    }
+
+    @Override
+    public long approximateNumEntries() {
+        return storage().size();
+    }
+
+    @Override
+    public KeyValueIterator<Bytes, byte[]> all() {
+        return scan(null, null, true);
+    }
+
+    @Override
+    public KeyValueIterator<Bytes, byte[]> reverseAll() {
+        return scan(null, null, false);
+    }
+
+    @Override
+    public KeyValueIterator<Bytes, byte[]> range(@Nullable Bytes from, @Nullable Bytes to) {
+        return scan(from, to, true);
+    }
+
+    @Override
+    public KeyValueIterator<Bytes, byte[]> reverseRange(@Nullable Bytes from, @Nullable Bytes to) {
+        return scan(from, to, false);
+    }
+
+    @Override
+    public <S extends Serializer<P>, P> KeyValueIterator<Bytes, byte[]> prefixScan(P prefix, S serializer) {
+        byte[] from = Layout.stored(serializer.serialize(null, Objects.requireNonNull(prefix, "prefix")));
+        // The first byte of a stored key is not 0xFF, so there is a byte to increment.
+        int last = from.length - 1;
+        while (from[last] == (byte) 0xFF) {
+            last--;
+        }
+        byte[] to = Arrays.copyOf(from, last + 1);
+        to[last]++;
+        return scan(new Selection(from, to, true, key -> true));
+    }
+
+    private KeyValueIterator<Bytes, byte[]> scan(@Nullable Bytes from, @Nullable Bytes to, boolean forward) {
+        if (reversed(from, to)) {
+            return scan(Selection.NOTHING);
+        }
+        byte[] lower = Layout.stored(from == null ? new byte[0] : from.get());
+        byte[] upper = to == null ? null : Layout.stored(Arrays.copyOf(to.get(), to.get().length + 1));
+        return scan(new Selection(lower, upper, forward, key -> true));
+    }
+
+    private KeyValueIterator<Bytes, byte[]> scan(Selection selection) {
+        return new Scan<>(storage(), () -> selection, layout::key).start();
+    }
+}

@@ -1,0 +1,105 @@
+package io.stave.kafka;
+
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.apache.kafka.common.utils.Bytes;
+import org.apache.kafka.streams.kstream.Windowed;
+import org.apache.kafka.streams.state.HeadersBytesStore;
+import org.apache.kafka.streams.state.KeyValueIterator;
+import org.apache.kafka.streams.state.SessionStore;
+import org.jspecify.annotations.Nullable;
+
+/** A session store. The subclass tells Kafka which format its values have. */
+class StaveSessionStore extends TimedStore implements SessionStore<Bytes, byte[]> {
+    private static final long MAX = Long.MAX_VALUE;
+
+    static final class WithHeaders extends StaveSessionStore implements HeadersBytesStore {
+        WithHeaders(String name, Layout layout) {
+            super(name, layout);
+        }
+    }
+
+    StaveSessionStore(String name, Layout layout) {
+        super(name, layout);
+    }
+
+    @Override
+    public void put(Windowed<Bytes> session, byte @Nullable [] value) {
+        storage()
+                .put(
+                        Layout.session(
+                                session.key(),
+                                session.window().start(),
+                                session.window().end()),
+                        value);
+    }
+
+    @Override
+    public void remove(Windowed<Bytes> session) {
+        put(session, null);
+    }
+
+    @Override
+    public byte @Nullable [] fetchSession(Bytes key, long start, long end) {
+        return storage().get(Layout.session(key, start, end));
+    }
+
+    @Override
+    public KeyValueIterator<Windowed<Bytes>, byte[]> findSessions(long minEnd, long maxEnd) {
+        return new TimedScan<>(
+                storage(), () -> select(null, null, minEnd, maxEnd, true, stored -> true), this::windowed);
+    }
+
+    @Override
+    public KeyValueIterator<Windowed<Bytes>, byte[]> findSessions(Bytes key, long minEnd, long maxStart) {
+        return sessions(Objects.requireNonNull(key, "key"), key, minEnd, maxStart, true);
+    }
+
+    @Override
+    public KeyValueIterator<Windowed<Bytes>, byte[]> findSessions(
+            @Nullable Bytes from, @Nullable Bytes to, long minEnd, long maxStart) {
+        return sessions(from, to, minEnd, maxStart, true);
+    }
+
+    @Override
+    public KeyValueIterator<Windowed<Bytes>, byte[]> backwardFindSessions(Bytes key, long minEnd, long maxStart) {
+        return sessions(Objects.requireNonNull(key, "key"), key, minEnd, maxStart, false);
+    }
+
+    @Override
+    public KeyValueIterator<Windowed<Bytes>, byte[]> backwardFindSessions(
+            @Nullable Bytes from, @Nullable Bytes to, long minEnd, long maxStart) {
+        return sessions(from, to, minEnd, maxStart, false);
+    }
+
+    @Override
+    public KeyValueIterator<Windowed<Bytes>, byte[]> fetch(Bytes key) {
+        return findSessions(key, 0, MAX);
+    }
+
+    @Override
+    public KeyValueIterator<Windowed<Bytes>, byte[]> fetch(@Nullable Bytes from, @Nullable Bytes to) {
+        return findSessions(from, to, 0, MAX);
+    }
+
+    @Override
+    public KeyValueIterator<Windowed<Bytes>, byte[]> backwardFetch(Bytes key) {
+        return backwardFindSessions(key, 0, MAX);
+    }
+
+    @Override
+    public KeyValueIterator<Windowed<Bytes>, byte[]> backwardFetch(@Nullable Bytes from, @Nullable Bytes to) {
+        return backwardFindSessions(from, to, 0, MAX);
+    }
+
+    private KeyValueIterator<Windowed<Bytes>, byte[]> sessions(
+            @Nullable Bytes from, @Nullable Bytes to, long minEnd, long maxStart, boolean forward) {
+        Predicate<byte[]> started = stored -> Layout.sessionStart(stored) <= maxStart;
+        return new TimedScan<>(storage(), () -> select(from, to, minEnd, MAX, forward, started), this::windowed);
+    }
+
+    private Windowed<Bytes> windowed(byte[] stored) {
+        return new Windowed<>(
+                layout.key(stored), KafkaInternals.sessionWindow(Layout.sessionStart(stored), layout.time(stored)));
+    }
+}

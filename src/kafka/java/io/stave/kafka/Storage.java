@@ -1,0 +1,375 @@
+package io.stave.kafka;
+
+import io.stave.Batch;
+import io.stave.CorruptionException;
+import io.stave.Stats;
+import io.stave.Stave;
+import io.stave.StaveException;
+import io.stave.StoreClosedException;
+import io.stave.WriteOptions;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.streams.StreamsConfig;
+import org.apache.kafka.streams.errors.InvalidStateStoreException;
+import org.apache.kafka.streams.errors.ProcessorStateException;
+import org.apache.kafka.streams.processor.StateStore;
+import org.apache.kafka.streams.processor.StateStoreContext;
+import org.apache.kafka.streams.processor.api.RecordMetadata;
+import org.apache.kafka.streams.query.Position;
+import org.apache.kafka.streams.query.PositionBound;
+import org.apache.kafka.streams.query.Query;
+import org.apache.kafka.streams.query.QueryConfig;
+import org.apache.kafka.streams.query.QueryResult;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The data of an open state store: one Stave store with its {@link Checkpoint}. Keys are in their {@linkplain Layout
+ * stored form}.
+ *
+ * <p><b>Crashes.</b> Before the first write, the checkpoint is marked unclean. A close marks it clean again if Kafka
+ * has committed every write. Under exactly-once, an unclean store is discarded. Otherwise Kafka replays the changelog
+ * from the committed offset, and the input after it. That input needs the windows that were live at the commit, so
+ * those are kept until the next one.
+ *
+ * <p><b>Locking.</b> Interactive queries run on other threads. The lock guards writes, the position and the scans. Gets
+ * do not take it.
+ */
+final class Storage {
+
+    /** Batches up to this size are not copied to temporary off-heap memory. */
+    private static final int BATCH_BYTES = 128 * 1024;
+
+    private final Stave stave;
+    private final StoreFiles files;
+    private final Layout layout;
+    private final StreamTime time;
+    private final StateStoreContext context;
+    private final boolean exactlyOnce;
+    private final Runnable recordDropped;
+    private final Position position = Position.emptyPosition();
+    private final ReentrantLock lock = new ReentrantLock();
+    private volatile boolean open = true;
+
+    // Guarded by the lock.
+    private final Set<Scan<?>> scansWithoutSnapshot = new HashSet<>();
+    private Checkpoint checkpoint;
+    private boolean written;
+    private boolean uncommitted;
+
+    private Storage(
+            StoreOpener.Opened opened,
+            StoreFiles files,
+            Layout layout,
+            StreamTime time,
+            StateStoreContext context,
+            Runnable recordDropped) {
+        this.stave = opened.stave();
+        this.checkpoint = opened.checkpoint();
+        this.files = files;
+        this.layout = layout;
+        this.time = time;
+        this.context = context;
+        this.exactlyOnce = exactlyOnce(context);
+        this.recordDropped = recordDropped;
+        checkpoint.position().forEach((input, at) -> position.withComponent(input.topic(), input.partition(), at));
+        time.observe(checkpoint.streamTime());
+        time.releaseExpired();
+    }
+
+    static Storage open(String name, Layout layout, StateStoreContext context) {
+        StoreOpener.checkConfig(context.appConfigs());
+        StoreFiles files = new StoreFiles(context.stateDir().toPath(), name);
+        StreamTime time = new StreamTime(layout.retention());
+        Runnable recordDropped = layout.timed() ? KafkaInternals.droppedRecords(context) : () -> {};
+        try {
+            StoreOpener.Opened opened = StoreOpener.open(files, layout, time, exactlyOnce(context));
+            return new Storage(opened, files, layout, time, context, recordDropped);
+        } catch (CorruptionException e) {
+            throw new ProcessorStateException(
+                    "State store " + files.directory() + " is damaged. If it has a changelog, delete the directory to "
+                            + "restore it: " + e.getMessage(),
+                    e);
+        } catch (IOException | StaveException e) {
+            throw new ProcessorStateException(
+                    "Cannot open state store " + files.directory() + ": " + e.getMessage(), e);
+        }
+    }
+
+    private static boolean exactlyOnce(StateStoreContext context) {
+        Object guarantee = context.appConfigs().get(StreamsConfig.PROCESSING_GUARANTEE_CONFIG);
+        return String.valueOf(guarantee).trim().equals(StreamsConfig.EXACTLY_ONCE_V2);
+    }
+
+    // ---- reads
+
+    boolean isOpen() {
+        return open;
+    }
+
+    Position position() {
+        return position;
+    }
+
+    long oldestLive() {
+        return time.oldestLive();
+    }
+
+    byte @Nullable [] get(byte[] key) {
+        try {
+            byte[] value = stave.get(key);
+            return layout.timed() && layout.time(key) < time.oldestLive() ? null : value;
+        } catch (StaveException e) {
+            throw translate(e);
+        }
+    }
+
+    long size() {
+        return locked(() -> stave.stats().keys() - (stave.contains(Layout.checkpointKey()) ? 1 : 0));
+    }
+
+    /** Returns the statistics without waiting, or null if the store is closed. */
+    @Nullable
+    Stats stats() {
+        try {
+            return stave.peekStats();
+        } catch (StoreClosedException e) {
+            return null;
+        }
+    }
+
+    <R> QueryResult<R> query(Query<R> query, PositionBound bound, QueryConfig config, StateStore store) {
+        return locked(() -> KafkaInternals.query(query, bound, config, store, position, context));
+    }
+
+    /** Returns the store for a scan to read, and has the scan take a snapshot before the next write. Needs the lock. */
+    Stave register(Scan<?> scan) {
+        scansWithoutSnapshot.add(scan);
+        return stave;
+    }
+
+    /** Frees the resources of a scan, even if the store is closed. */
+    void release(Scan<?> scan) {
+        lock.lock();
+        try {
+            scansWithoutSnapshot.remove(scan);
+            scan.free();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    // ---- writes
+
+    /** Sets the value of a key, or deletes it if the value is null. */
+    void put(byte[] key, byte @Nullable [] value) {
+        runLocked(() -> {
+            beforeWrite();
+            if (admit(key)) {
+                write(key, value);
+            } else if (value != null) {
+                recordDropped.run();
+            }
+            RecordMetadata input = context.recordMetadata().orElse(null);
+            if (input != null && input.topic() != null) {
+                position.withComponent(input.topic(), input.partition(), input.offset());
+            }
+        });
+    }
+
+    void restore(Collection<ConsumerRecord<byte[], byte[]>> records) {
+        runLocked(() -> {
+            beforeWrite();
+            Batch batch = new Batch();
+            for (ConsumerRecord<byte[], byte[]> record : records) {
+                restore(record, batch);
+            }
+            stave.apply(batch);
+            KafkaInternals.restorePosition(records, position, context);
+        });
+    }
+
+    private void restore(ConsumerRecord<byte[], byte[]> record, Batch batch) {
+        byte[] key = Layout.stored(record.key());
+        byte[] value = record.value();
+        if (!admit(key)) {
+            return;
+        }
+        int length = key.length + (value == null ? 0 : value.length);
+        if (batch.bytes() + length > BATCH_BYTES) {
+            stave.apply(batch);
+            batch.clear();
+        }
+        if (length > BATCH_BYTES) {
+            write(key, value);
+        } else if (value == null) {
+            batch.delete(key);
+        } else {
+            batch.put(key, value, options(key));
+        }
+    }
+
+    private void write(byte[] key, byte @Nullable [] value) {
+        if (value == null) {
+            stave.delete(key);
+        } else {
+            stave.put(key, value, options(key));
+        }
+    }
+
+    private WriteOptions options(byte[] key) {
+        return layout.timed() ? StreamTime.expiry(layout.time(key)) : WriteOptions.defaults();
+    }
+
+    /** Advances the stream time to a key that is being written, and returns whether it is within the retention. */
+    private boolean admit(byte[] key) {
+        if (!layout.timed()) {
+            return true;
+        }
+        long keyTime = layout.time(key);
+        time.observe(keyTime);
+        if (exactlyOnce) {
+            // Kafka does not commit a running store under exactly-once, and a crash discards it.
+            time.releaseExpired();
+        }
+        return keyTime >= time.oldestLive();
+    }
+
+    private void beforeWrite() {
+        snapshotScans();
+        if (checkpoint.clean()) {
+            save(checkpoint.withClean(false));
+        }
+        written = true;
+        uncommitted = true;
+    }
+
+    private void snapshotScans() {
+        if (!scansWithoutSnapshot.isEmpty()) {
+            for (Scan<?> scan : List.copyOf(scansWithoutSnapshot)) {
+                scan.continueIn(stave.snapshot());
+                scansWithoutSnapshot.remove(scan);
+            }
+        }
+    }
+
+    // ---- commits
+
+    @Nullable
+    Long committedOffset(TopicPartition changelog) {
+        return locked(() -> checkpoint.offsets()).get(changelog);
+    }
+
+    void commit(Map<TopicPartition, Long> offsets) {
+        runLocked(() -> {
+            Map<TopicPartition, Long> inputs = new HashMap<>();
+            for (String topic : position.getTopics()) {
+                position.getPartitionPositions(topic)
+                        .forEach((partition, offset) -> inputs.put(new TopicPartition(topic, partition), offset));
+            }
+            Checkpoint next =
+                    new Checkpoint(layout.id(), checkpoint.clean(), time.observed(), covered(offsets), inputs);
+            if (next.logged() && !checkpoint.logged()) {
+                discardRocksDb();
+            }
+            save(next);
+            uncommitted = false;
+            if (layout.timed()) {
+                snapshotScans();
+                time.releaseExpired();
+            }
+        });
+    }
+
+    /**
+     * Limits offsets to those that the data covers. Without a write they cannot have advanced: Kafka commits the
+     * offsets of a checkpoint file that RocksDB left before 4.3 to whichever store it opens next. A negative offset
+     * stands for an empty changelog.
+     */
+    private Map<TopicPartition, Long> covered(Map<TopicPartition, Long> offsets) {
+        Map<TopicPartition, Long> covered = new HashMap<>();
+        offsets.forEach((changelog, offset) -> {
+            Long known = checkpoint.offsets().get(changelog);
+            if (offset != null && (written || offset < 0)) {
+                covered.put(changelog, offset);
+            } else if (offset != null && known != null) {
+                covered.put(changelog, Math.min(offset, known));
+            }
+        });
+        return covered;
+    }
+
+    /** A switch back would otherwise resume from that state, although the changelog may have lost deletes since. */
+    private void discardRocksDb() {
+        try {
+            files.discardRocksDb();
+        } catch (IOException e) {
+            throw new ProcessorStateException("Cannot delete the RocksDB state next to " + files.directory(), e);
+        }
+    }
+
+    private void save(Checkpoint next) {
+        if (!next.equals(checkpoint)) {
+            stave.put(Layout.checkpointKey(), next.encode());
+            checkpoint = next;
+        }
+    }
+
+    /** Closes the store and its scans. Idempotent. */
+    void close() {
+        lock.lock();
+        try (stave) {
+            if (open && !uncommitted) {
+                save(checkpoint.withClean(true));
+            }
+        } catch (StaveException e) {
+            throw translate(e);
+        } finally {
+            open = false;
+            scansWithoutSnapshot.clear();
+            lock.unlock();
+        }
+    }
+
+    // ---- locking and errors
+
+    /** Runs an action on the open store under the lock, and throws Kafka's exceptions instead of Stave's. */
+    <T extends @Nullable Object> T locked(Supplier<T> action) {
+        lock.lock();
+        try {
+            if (!open) {
+                throw closed();
+            }
+            return action.get();
+        } catch (StaveException e) {
+            throw translate(e);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    void runLocked(Runnable action) {
+        locked(() -> {
+            action.run();
+            return true;
+        });
+    }
+
+    private RuntimeException translate(StaveException e) {
+        return e instanceof StoreClosedException
+                ? closed()
+                : new ProcessorStateException("State store " + files.directory() + " failed: " + e.getMessage(), e);
+    }
+
+    private InvalidStateStoreException closed() {
+        return new InvalidStateStoreException("State store " + files.directory() + " is closed");
+    }
+}

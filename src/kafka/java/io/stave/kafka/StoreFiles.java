@@ -1,0 +1,75 @@
+package io.stave.kafka;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The files of one state store in its task's directory: Stave's, and those that RocksDB may have left.
+ *
+ * <pre>
+ * NAME@stave        the store. Store names cannot contain "@"
+ * NAME@discarded    a directory that is being deleted
+ * rocksdb/NAME      a key-value store of RocksDB
+ * NAME              a window or session store of RocksDB
+ * NAME.position     RocksDB's position, up to Kafka 4.2
+ * </pre>
+ */
+final class StoreFiles {
+    private static final String ROCKS_DB = "rocksdb";
+
+    private final Path task;
+    private final String name;
+
+    StoreFiles(Path task, String name) {
+        this.task = task;
+        this.name = name;
+    }
+
+    Path directory() {
+        return task.resolve(name + "@stave");
+    }
+
+    boolean hasRocksDb() {
+        return rocksDb().stream().anyMatch(Files::isDirectory);
+    }
+
+    void discardRocksDb() throws IOException {
+        Files.deleteIfExists(task.resolve(name + ".position"));
+        for (Path directory : rocksDb()) {
+            discard(directory);
+        }
+    }
+
+    private List<Path> rocksDb() {
+        Path keyValue = task.resolve(ROCKS_DB).resolve(name);
+        return name.equals(ROCKS_DB) ? List.of(keyValue) : List.of(keyValue, task.resolve(name));
+    }
+
+    /** Renames a directory before deleting it, so that a crash cannot leave part of a store under its name. */
+    void discard(Path directory) throws IOException {
+        if (Files.isDirectory(directory)) {
+            Files.move(directory, discarded(), StandardCopyOption.ATOMIC_MOVE);
+            KafkaInternals.syncDirectory(task);
+            deleteDiscarded();
+        }
+    }
+
+    void deleteDiscarded() throws IOException {
+        if (Files.exists(discarded())) {
+            try (Stream<Path> files = Files.walk(discarded())) {
+                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.delete(file);
+                }
+            }
+        }
+    }
+
+    private Path discarded() {
+        return task.resolve(name + "@discarded");
+    }
+}

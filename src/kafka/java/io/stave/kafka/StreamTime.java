@@ -1,0 +1,59 @@
+package io.stave.kafka;
+
+import io.stave.WriteOptions;
+import java.time.Instant;
+import java.time.InstantSource;
+
+/**
+ * The stream time of a window or session store, and the clock by which Stave expires its entries.
+ *
+ * <p>An entry expires in Stave at its time plus one millisecond, and the clock shows the oldest time that must be kept.
+ * The stored expiries thus do not depend on the retention, which may change between runs. The clock may lag behind
+ * {@link #oldestLive()}, by which readers filter.
+ *
+ * <p>Only the holder of the store's lock modifies it.
+ */
+final class StreamTime implements InstantSource {
+    private final long retention;
+    private volatile long observed = -1;
+    private volatile long oldestKept;
+
+    StreamTime(long retention) {
+        this.retention = retention;
+    }
+
+    static WriteOptions expiry(long time) {
+        return WriteOptions.defaults().expiry(time == Long.MAX_VALUE ? null : Instant.ofEpochMilli(time + 1));
+    }
+
+    long observed() {
+        return observed;
+    }
+
+    void observe(long time) {
+        if (time > observed) {
+            observed = time;
+        }
+    }
+
+    /** The oldest time that is within the retention. */
+    long oldestLive() {
+        long now = observed;
+        return now < retention ? 0 : Math.min(now - retention, Long.MAX_VALUE - 1) + 1;
+    }
+
+    /** Lets Stave discard the entries that are beyond the retention. */
+    void releaseExpired() {
+        oldestKept = oldestLive();
+    }
+
+    @Override
+    public long millis() {
+        return oldestKept;
+    }
+
+    @Override
+    public Instant instant() {
+        return Instant.ofEpochMilli(oldestKept);
+    }
+}

@@ -1,0 +1,322 @@
+package io.stave.kafka;
+
+import static io.stave.kafka.TestTask.bytes;
+import static io.stave.kafka.TestTask.key;
+import static io.stave.kafka.TestTask.values;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Stave;
+import io.stave.kafka.Scan.Selection;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.common.utils.Bytes;
+import org.apache.kafka.streams.DslStoreFormat;
+import org.apache.kafka.streams.KeyValue;
+import org.apache.kafka.streams.StreamsConfig;
+import org.apache.kafka.streams.errors.ProcessorStateException;
+import org.apache.kafka.streams.processor.internals.ProcessorRecordContext;
+import org.apache.kafka.streams.query.Position;
+import org.apache.kafka.streams.state.KeyValueStore;
+import org.apache.kafka.streams.state.Stores;
+import org.apache.kafka.streams.state.WindowBytesStoreSupplier;
+import org.apache.kafka.streams.state.WindowStore;
+import org.apache.kafka.test.MockRecordCollector;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a store contains, and which offsets it reports, after a close, a crash or a switch of the store type. */
+class RestartTest {
+    private static final TopicPartition CHANGELOG = new TopicPartition("changelog", 0);
+
+    @TempDir
+    Path directory;
+
+    @TempDir
+    Path killed;
+
+    private static void putAndCommit(KeyValueStore<Bytes, byte[]> store, String key, long offset) {
+        store.put(key(key), bytes(key));
+        store.commit(Map.of(CHANGELOG, offset));
+    }
+
+    private static void assertState(KeyValueStore<Bytes, byte[]> store, Long offset, String... values) {
+        assertEquals(offset, store.committedOffset(CHANGELOG));
+        assertEquals(List.of(values), values(store.all()));
+    }
+
+    private static KeyValueStore<Bytes, byte[]> rocksDb(TestTask task) {
+        return task.open(Stores.persistentKeyValueStore("store").get());
+    }
+
+    @Test
+    void killKeepsTheCommittedOffsetAndItsData() throws IOException {
+        try (TestTask task = new TestTask(directory)) {
+            KeyValueStore<Bytes, byte[]> store = task.keyValues("store");
+            putAndCommit(store, "a", 0);
+            store.put(key("b"), bytes("b"));
+            task.killedCopy(killed);
+        }
+        try (TestTask task = new TestTask(killed)) {
+            assertState(task.keyValues("store"), 0L, "a", "b");
+        }
+    }
+
+    /** A power loss keeps a prefix of the log. */
+    @Test
+    void offsetsAreNeverAheadOfTheDataInAnyPrefixOfTheLog() throws IOException {
+        try (TestTask task = new TestTask(directory)) {
+            KeyValueStore<Bytes, byte[]> store = task.keyValues("store");
+            for (int offset = 0; offset < 4; offset++) {
+                putAndCommit(store, "k" + offset, offset);
+            }
+            long written = task.metric("stave-disk-bytes");
+            Set<Long> seen = new HashSet<>();
+            for (long lost = 0; lost <= 440; lost += 40) {
+                Path copy = task.killedCopy(killed.resolve("lost-" + lost));
+                try (Stream<Path> files = Files.walk(copy)) {
+                    Path log = files.filter(file -> file.toString().endsWith(".seg"))
+                            .sorted()
+                            .findFirst()
+                            .orElseThrow();
+                    Files.write(log, Arrays.copyOf(Files.readAllBytes(log), (int) (written - lost)));
+                }
+                try (TestTask restarted = new TestTask(copy)) {
+                    KeyValueStore<Bytes, byte[]> recovered = restarted.keyValues("store");
+                    long offset = Objects.requireNonNullElse(recovered.committedOffset(CHANGELOG), -1L);
+                    assertTrue(offset < recovered.approximateNumEntries());
+                    seen.add(offset);
+                }
+            }
+            assertEquals(Set.of(-1L, 0L, 1L, 2L, 3L), seen);
+        }
+    }
+
+    @Test
+    void killDiscardsTheStoreUnderExactlyOnce() throws IOException {
+        try (TestTask task = new TestTask(directory, TestTask.EXACTLY_ONCE)) {
+            KeyValueStore<Bytes, byte[]> store = task.keyValues("store");
+            putAndCommit(store, "a", 0);
+            store.put(key("b"), bytes("aborted"));
+            task.killedCopy(killed);
+        }
+        // The first is closed without a commit, as after an aborted transaction.
+        for (Path state : List.of(directory, killed)) {
+            try (TestTask task = new TestTask(state, TestTask.EXACTLY_ONCE)) {
+                assertState(task.keyValues("store"), null);
+            }
+        }
+    }
+
+    @Test
+    void cleanCloseKeepsTheStoreAndItsPositionUnderExactlyOnce() {
+        try (TestTask task = new TestTask(directory, TestTask.EXACTLY_ONCE)) {
+            task.context.setRecordContext(new ProcessorRecordContext(0, 42, 0, "input", new RecordHeaders()));
+            KeyValueStore<Bytes, byte[]> store = task.keyValues("store");
+            putAndCommit(store, "a", 7);
+            store.close();
+            task.open(store);
+            assertState(store, 7L, "a");
+            assertEquals(Position.emptyPosition().withComponent("input", 0, 42), store.getPosition());
+        }
+    }
+
+    @Test
+    void offsetsOfAnOldCheckpointFileAreNotAdopted() {
+        try (TestTask task = new TestTask(directory)) {
+            KeyValueStore<Bytes, byte[]> store = task.keyValues("store");
+            store.commit(Map.of(CHANGELOG, 1000L));
+            assertState(store, null);
+            putAndCommit(store, "a", 0);
+        }
+        try (TestTask task = new TestTask(directory)) {
+            KeyValueStore<Bytes, byte[]> store = task.keyValues("store");
+            store.commit(Map.of(CHANGELOG, 1000L));
+            assertState(store, 0L, "a");
+        }
+    }
+
+    @Test
+    void everySwitchRestoresFromTheStartOfTheChangelog() {
+        for (int round = 0; round < 2; round++) {
+            try (TestTask task = new TestTask(directory)) {
+                KeyValueStore<Bytes, byte[]> store = rocksDb(task);
+                assertState(store, null);
+                putAndCommit(store, "rocksdb", 1);
+            }
+            try (TestTask task = new TestTask(directory)) {
+                KeyValueStore<Bytes, byte[]> store = task.keyValues("store");
+                assertState(store, null);
+                putAndCommit(store, "stave", 2);
+            }
+        }
+    }
+
+    @Test
+    void rocksDbStateWithoutAChangelogIsKept() {
+        try (TestTask task = new TestTask(directory)) {
+            rocksDb(task).put(key("a"), bytes("only copy"));
+        }
+        try (TestTask task = new TestTask(directory)) {
+            KeyValueStore<Bytes, byte[]> store = task.keyValues("store");
+            store.put(key("b"), bytes("b"));
+            store.commit(Map.of());
+        }
+        try (TestTask task = new TestTask(directory)) {
+            assertState(rocksDb(task), null, "only copy");
+            assertState(task.keyValues("store"), null, "b");
+        }
+    }
+
+    @Test
+    void anotherFormatIsRestoredFromTheChangelogOrRefused() {
+        try (TestTask task = new TestTask(directory)) {
+            putAndCommit(task.keyValues("logged"), "a", 0);
+            task.keyValues("unlogged").put(key("a"), bytes("a"));
+        }
+        try (TestTask task = new TestTask(directory)) {
+            assertState(
+                    task.open(StaveStores.keyValueStore("logged", DslStoreFormat.TIMESTAMPED)
+                            .get()),
+                    null);
+            Exception refused = assertThrows(ProcessorStateException.class, () -> task.windows("unlogged", 10));
+            assertTrue(refused.getMessage().contains("key-value/PLAIN, expected window/PLAIN"), refused.getMessage());
+            assertState(task.keyValues("unlogged"), null, "a");
+        }
+    }
+
+    @Test
+    void streamTimeSurvivesARestart() {
+        try (TestTask task = new TestTask(directory)) {
+            WindowStore<Bytes, byte[]> store = task.windows("store", 100);
+            store.put(key("a"), bytes("old"), 0);
+            store.put(key("a"), bytes("new"), 100);
+            store.commit(Map.of(CHANGELOG, 1L));
+        }
+        try (TestTask task = new TestTask(directory)) {
+            WindowStore<Bytes, byte[]> store = task.windows("store", 100);
+            store.put(key("b"), bytes("late"), 0);
+            assertEquals(List.of("new"), values(store.all()));
+            assertEquals(1, task.metric("dropped-records-total"));
+        }
+    }
+
+    @Test
+    void windowsThatWereLiveAtTheCommitAreKeptForReprocessing() {
+        StreamTimeProbe probe = new StreamTimeProbe(directory, Map.of());
+        assertEquals(List.of(true, false), probe.keptBeforeAndAfterCommit());
+    }
+
+    @Test
+    void windowsExpireWithoutACommitUnderExactlyOnce() {
+        StreamTimeProbe probe = new StreamTimeProbe(directory, TestTask.EXACTLY_ONCE);
+        assertEquals(List.of(false, false), probe.keptBeforeAndAfterCommit());
+    }
+
+    /** Asks Stave itself, through an unfiltered scan, whether it still has a window that is beyond the retention. */
+    private record StreamTimeProbe(Path directory, Map<String, Object> settings) {
+        List<Boolean> keptBeforeAndAfterCommit() {
+            try (TestTask task = new TestTask(directory, settings)) {
+                StaveWindowStore store = (StaveWindowStore) task.windows("store", 100);
+                store.put(key("a"), bytes("old"), 0);
+                store.commit(Map.of(CHANGELOG, 0L));
+                store.put(key("a"), bytes("new"), 100);
+                assertNull(store.fetch(key("a"), 0));
+                boolean before = kept(store);
+                store.commit(Map.of(CHANGELOG, 1L));
+                return List.of(before, kept(store));
+            }
+        }
+
+        private static boolean kept(StaveWindowStore store) {
+            Selection all = new Selection(Layout.stored(new byte[0]), null, true, stored -> true);
+            return values(new Scan<>(store.storage(), () -> all, store.layout::key))
+                    .contains("old");
+        }
+    }
+
+    @Test
+    void replayedDuplicatesReplaceTheirCopies() {
+        WindowBytesStoreSupplier supplier = StaveStores.windowStore(
+                "store", Duration.ofMillis(100), Duration.ofMillis(1), true, DslStoreFormat.PLAIN);
+        try (TestTask task = new TestTask(directory)) {
+            WindowStore<Bytes, byte[]> store =
+                    task.open(Stores.windowStoreBuilder(supplier, Serdes.Bytes(), Serdes.ByteArray())
+                            .build());
+            store.put(key("a"), bytes("one"), 5);
+            store.put(key("a"), null, 5);
+            store.put(key("a"), bytes("two"), 5);
+            List<KeyValue<byte[], byte[]>> changelog = ((MockRecordCollector) task.context.recordCollector())
+                    .collected().stream()
+                            .map(record -> KeyValue.pair(((Bytes) record.key()).get(), (byte[]) record.value()))
+                            .toList();
+            assertEquals(3, changelog.size());
+            task.context.restore("store", changelog);
+            assertEquals(List.of("one", "two"), values(store.all()));
+        }
+    }
+
+    @Test
+    void restoreKeepsTheOrderOfSmallAndLargeRecords() {
+        String large = "x".repeat(Stave.MAX_VALUE_LENGTH + 1);
+        try (TestTask task = new TestTask(directory)) {
+            KeyValueStore<Bytes, byte[]> store = task.keyValues("store");
+            task.context.restore(
+                    "store",
+                    List.of(
+                            KeyValue.pair(bytes("a"), bytes("small")),
+                            KeyValue.pair(bytes("b"), bytes("deleted")),
+                            KeyValue.pair(bytes("a"), bytes(large)),
+                            KeyValue.pair(bytes("b"), null)));
+            assertEquals(
+                    List.of(large.length()),
+                    values(store.all()).stream().map(String::length).toList());
+        }
+    }
+
+    @Test
+    void unsupportedSettingsAreRefusedByName() {
+        Map.<String, Object>of(
+                        StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG,
+                        "true",
+                        StreamsConfig.UPGRADE_FROM_CONFIG,
+                        "4.2")
+                .forEach((setting, value) -> {
+                    Map<String, Object> settings = new HashMap<>(TestTask.EXACTLY_ONCE);
+                    settings.put(setting, value);
+                    try (TestTask task = new TestTask(directory, settings)) {
+                        Exception refused = assertThrows(ConfigException.class, () -> task.keyValues("store"));
+                        assertTrue(refused.getMessage().contains(setting), refused.getMessage());
+                    }
+                });
+    }
+
+    @Test
+    void malformedCheckpointIsAnError() throws IOException {
+        Checkpoint checkpoint = new Checkpoint("layout", true, 5, Map.of(CHANGELOG, 1L), Map.of(CHANGELOG, 2L));
+        byte[] encoded = checkpoint.encode();
+        assertEquals(checkpoint, Checkpoint.decode(encoded));
+        for (int length = 0; length < encoded.length; length++) {
+            byte[] truncated = Arrays.copyOf(encoded, length);
+            assertThrows(IOException.class, () -> Checkpoint.decode(truncated));
+        }
+        encoded[0]++;
+        assertThrows(IOException.class, () -> Checkpoint.decode(encoded));
+    }
+}

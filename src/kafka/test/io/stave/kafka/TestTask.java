@@ -1,0 +1,134 @@
+package io.stave.kafka;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.stream.Stream;
+import org.apache.kafka.common.metrics.Metrics;
+import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.common.utils.Bytes;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.internals.LogContext;
+import org.apache.kafka.streams.DslStoreFormat;
+import org.apache.kafka.streams.StreamsConfig;
+import org.apache.kafka.streams.processor.StateStore;
+import org.apache.kafka.streams.processor.internals.MockStreamsMetrics;
+import org.apache.kafka.streams.processor.internals.metrics.StreamsMetricsImpl;
+import org.apache.kafka.streams.state.KeyValueIterator;
+import org.apache.kafka.streams.state.KeyValueStore;
+import org.apache.kafka.streams.state.WindowStore;
+import org.apache.kafka.streams.state.internals.ThreadCache;
+import org.apache.kafka.test.InternalMockProcessorContext;
+import org.apache.kafka.test.MockRecordCollector;
+
+/** A task of Kafka Streams without a broker: a state directory, a context, and the stores opened in it. */
+final class TestTask implements AutoCloseable {
+    static final Map<String, Object> EXACTLY_ONCE =
+            Map.of(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, StreamsConfig.EXACTLY_ONCE_V2);
+
+    final InternalMockProcessorContext<Object, Object> context;
+    private final Path directory;
+    private final List<StateStore> stores = new ArrayList<>();
+
+    TestTask(Path directory) {
+        this(directory, Map.of());
+    }
+
+    TestTask(Path directory, Map<String, Object> settings) {
+        this.directory = directory;
+        Properties config = config("test", directory);
+        config.putAll(settings);
+        StreamsMetricsImpl metrics = new MockStreamsMetrics(new Metrics());
+        MockRecordCollector changelog = new MockRecordCollector();
+        ThreadCache cache = new ThreadCache(new LogContext(), 2000, metrics);
+        context = new InternalMockProcessorContext<>(
+                directory.toFile(),
+                null,
+                null,
+                metrics,
+                new StreamsConfig(config),
+                () -> changelog,
+                cache,
+                Time.SYSTEM);
+        context.setTime(0);
+    }
+
+    /** Returns the settings of an application that never connects to its broker, unless the caller sets one. */
+    static Properties config(String application, Path stateDirectory) {
+        Properties config = new Properties();
+        config.put(StreamsConfig.APPLICATION_ID_CONFIG, application);
+        config.put(StreamsConfig.BOOTSTRAP_SERVERS_CONFIG, "127.0.0.1:1");
+        config.put(StreamsConfig.STATE_DIR_CONFIG, stateDirectory.toString());
+        config.put(StreamsConfig.DEFAULT_KEY_SERDE_CLASS_CONFIG, Serdes.StringSerde.class);
+        config.put(StreamsConfig.DEFAULT_VALUE_SERDE_CLASS_CONFIG, Serdes.StringSerde.class);
+        return config;
+    }
+
+    <S extends StateStore> S open(S store) {
+        store.init(context, store);
+        stores.add(store);
+        return store;
+    }
+
+    KeyValueStore<Bytes, byte[]> keyValues(String name) {
+        return open(StaveStores.keyValueStore(name, DslStoreFormat.PLAIN).get());
+    }
+
+    WindowStore<Bytes, byte[]> windows(String name, long retention) {
+        return open(StaveStores.windowStore(
+                        name, Duration.ofMillis(retention), Duration.ofMillis(1), false, DslStoreFormat.PLAIN)
+                .get());
+    }
+
+    /** Copies the files of the idle task, which gives the state that a killed process leaves. */
+    Path killedCopy(Path target) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
+            for (Path file : files.toList()) {
+                Path copy = target.resolve(directory.relativize(file));
+                if (Files.isDirectory(file)) {
+                    Files.createDirectories(copy);
+                } else if (file.getFileName().toString().matches("MANIFEST|.*\\.seg")) {
+                    Files.copy(file, copy);
+                }
+            }
+        }
+        return target;
+    }
+
+    long metric(String name) {
+        return context.metrics().metrics().entrySet().stream()
+                .filter(metric -> metric.getKey().name().equals(name))
+                .map(metric -> ((Number) metric.getValue().metricValue()).longValue())
+                .findAny()
+                .orElse(-1L);
+    }
+
+    static Bytes key(String text) {
+        return Bytes.wrap(bytes(text));
+    }
+
+    static byte[] bytes(String text) {
+        return text.getBytes(UTF_8);
+    }
+
+    /** Returns the remaining values as text, and closes the iterator. */
+    static List<String> values(KeyValueIterator<?, byte[]> iterator) {
+        try (iterator) {
+            List<String> values = new ArrayList<>();
+            iterator.forEachRemaining(entry -> values.add(new String(entry.value, UTF_8)));
+            return values;
+        }
+    }
+
+    @Override
+    public void close() {
+        stores.forEach(StateStore::close);
+    }
+}
