@@ -1,8 +1,5 @@
 package io.stave.engine.merge;
 
-import java.nio.file.Path;
-import java.io.IOException;
-import io.stave.engine.io.RealDirectory;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
 import io.stave.Durability;
@@ -14,10 +11,12 @@ import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.common.EngineSettings;
-import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.VirtualTime;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
@@ -85,9 +84,9 @@ final class MergeSimulation implements AutoCloseable {
         this.disk = disk;
         this.durable = durable;
         GateDirectory directory = new GateDirectory(RealDirectory.create(path));
- directory.skipSyncs();
- directory.total(VOLUME);
- directory.usable(VOLUME);
+        directory.skipSyncs();
+        directory.total(VOLUME);
+        directory.usable(VOLUME);
         directory.rule((operation, name, position, length) -> {
             if (Thread.currentThread() == mergeThread) {
                 switch (operation) {

@@ -1,17 +1,18 @@
 package io.stave.engine.merge;
 
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.io.IOException;
-import org.junit.jupiter.api.io.TempDir;
 import static io.stave.engine.merge.MergeSimulation.KEYS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.MergePolicy;
 import io.stave.engine.merge.MergeSimulation.Disk;
 import io.stave.engine.merge.MergeSimulation.Phase;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -36,7 +37,7 @@ class MergeSimulationTest {
     }
 
     private static void check(boolean holds, String expected, Phase phase) {
-assertTrue(holds, () -> expected + ", seed " + SEED + ": " + phase);
+        assertTrue(holds, () -> expected + ", seed " + SEED + ": " + phase);
     }
 
     @ParameterizedTest
@@ -72,8 +73,7 @@ assertTrue(holds, () -> expected + ", seed " + SEED + ": " + phase);
 
     @Test
     void writersAdvanceSteadilyWithARateLimitedMerge() throws IOException {
-        try (MergeSimulation simulation =
-                open(DEFAULT.bytesPerSecond(2_000_000), Disk.FAST, true)) {
+        try (MergeSimulation simulation = open(DEFAULT.bytesPerSecond(2_000_000), Disk.FAST, true)) {
             Phase full = saturate(simulation);
             check(full.waited() > 0.5 && full.unevenness() < 1.4 && full.maxSpace() < 1.85, "evenly throttled", full);
             Phase paced = simulation.run(2 * KEYS, put -> put * full.interval() * 5 / 4);

@@ -252,8 +252,8 @@ public final class GateDirectory implements StoreDirectory {
     public void forceNames() throws IOException {
         beforeForce(FileOp.FORCE_NAMES, "");
         if (syncs) {
- directory.forceNames();
-}
+            directory.forceNames();
+        }
     }
 
     @Override
@@ -270,8 +270,8 @@ public final class GateDirectory implements StoreDirectory {
     public void force(String name) throws IOException {
         beforeForce(FileOp.FORCE, name);
         if (syncs) {
- directory.force(name);
-}
+            directory.force(name);
+        }
     }
 
     @Override
@@ -359,9 +359,9 @@ public final class GateDirectory implements StoreDirectory {
         @Override
         public void force() throws IOException {
             beforeForce(FileOp.FORCE, name());
-        if (syncs) {
- file.force();
-}
+            if (syncs) {
+                file.force();
+            }
         }
 
         @Override
