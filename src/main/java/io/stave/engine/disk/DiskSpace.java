@@ -1,6 +1,7 @@
 package io.stave.engine.disk;
 
 import io.stave.DiskRoom;
+import io.stave.DiskRoom.Level;
 import io.stave.StoreFullException;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.StoreLog;
@@ -80,7 +81,7 @@ public final class DiskSpace {
     private volatile boolean lent;
 
     /** The most recently reported level. */
-    private final AtomicReference<DiskRoom.Level> reportedLevel = new AtomicReference<>(DiskRoom.Level.AMPLE);
+    private final AtomicReference<Level> reportedLevel = new AtomicReference<>(Level.AMPLE);
 
     /** The length of the hint that is being written for a sealed segment. */
     private volatile long hintInFlight;
@@ -142,7 +143,7 @@ public final class DiskSpace {
         near = LOW_SPACE_SEGMENTS * sizing.now();
         left = Math.max(0, spendable - needed);
         credit = left / 2;
-        if (left < near || reportedLevel.get() != DiskRoom.Level.AMPLE) {
+        if (left < near || reportedLevel.get() != Level.AMPLE) {
             report(shares, all);
         }
         if (needed > spendable) {
@@ -162,17 +163,12 @@ public final class DiskSpace {
     /** Returns the spendable bytes, after waiting for any file deletion in progress. */
     private long settled(boolean urgent) throws IOException {
         round.deleting.lock();
+        round.mutex.lock();
         try {
-            round.mutex.lock();
-            try {
-                DiskShares shares = shares();
-                return urgent
-                        ? file.all() + rootReservedBytes() - shares.floorForDeletes()
-                        : file.all() - shares.floorForPuts();
-            } finally {
-                round.mutex.unlock();
-            }
+            DiskShares shares = shares();
+            return file.all() + (urgent ? rootReservedBytes() - shares.floorForDeletes() : -shares.floorForPuts());
         } finally {
+            round.mutex.unlock();
             round.deleting.unlock();
         }
     }
@@ -249,17 +245,15 @@ public final class DiskSpace {
     }
 
     /** Returns which writes are rejected, or soon will be. */
-    public DiskPressure pressure() throws IOException {
+    public Level pressure() throws IOException {
         return pressure(shares(), file.all(), rootReservedBytes());
     }
 
-    private DiskPressure pressure(DiskShares shares, long all, long forRoot) {
+    private Level pressure(DiskShares shares, long all, long forRoot) {
         if (all + forRoot - shares.floorForDeletes() < shares.deletes() / 2) {
-            return DiskPressure.OF_DELETES;
+            return Level.EXHAUSTED;
         }
-        return all - shares.floorForPuts() < LOW_SPACE_SEGMENTS * sizing.now()
-                ? DiskPressure.OF_PUTS
-                : DiskPressure.NONE;
+        return all - shares.floorForPuts() < LOW_SPACE_SEGMENTS * sizing.now() ? Level.LOW : Level.AMPLE;
     }
 
     /**
@@ -272,12 +266,7 @@ public final class DiskSpace {
     }
 
     private DiskRoom room(DiskShares shares, long all) throws IOException {
-        DiskRoom.Level level =
-                switch (pressure(shares, all, rootReservedBytes())) {
-                    case NONE -> DiskRoom.Level.AMPLE;
-                    case OF_PUTS -> DiskRoom.Level.LOW;
-                    case OF_DELETES -> DiskRoom.Level.EXHAUSTED;
-                };
+        Level level = pressure(shares, all, rootReservedBytes());
         return new DiskRoom(level, Math.max(0, all - file.bytes()), Math.max(0, all - shares.floorForPuts()));
     }
 
@@ -287,8 +276,8 @@ public final class DiskSpace {
      */
     private void report(DiskShares shares, long all) throws IOException {
         DiskRoom room = room(shares, all);
-        DiskRoom.Level before = reportedLevel.get();
-        boolean shouldReport = room.level() == DiskRoom.Level.AMPLE
+        Level before = reportedLevel.get();
+        boolean shouldReport = room.level() == Level.AMPLE
                 ? room.spareBytes() >= LOW_SPACE_SEGMENTS * sizing.now() * 3 / 2
                 : room.level().compareTo(before) > 0;
         if (shouldReport && reportedLevel.compareAndSet(before, room.level()) && room.level() != before) {
@@ -357,21 +346,15 @@ public final class DiskSpace {
      * next merge needs once this one has deleted its inputs. Merges only.
      */
     public boolean makeRoomForHintOfCopies(long bytes) throws IOException {
-        // Keeps two hints from claiming the same space.
-        round.mutex.lock();
-        try {
-            DiskShares shares = shares();
-            long all = file.all() + rootReservedBytes() - bytes;
-            boolean fits = all >= shares.floorForPuts()
-                    || (all >= DiskShares.mergeOverhead(segments, file.volumeBytes())
-                            && all + round.bytesToFree() >= shares.merge() + round.lent());
-            if (fits) {
-                makeRoomForCopies(bytes);
-            }
-            return fits;
-        } finally {
-            round.mutex.unlock();
+        DiskShares shares = shares();
+        long all = file.all() + rootReservedBytes() - bytes;
+        boolean fits = all >= shares.floorForPuts()
+                || (all >= DiskShares.mergeOverhead(segments, file.volumeBytes())
+                        && all + round.bytesToFree() >= shares.merge() + round.lent());
+        if (fits) {
+            makeRoomForCopies(bytes);
         }
+        return fits;
     }
 
     /** Whether an optional file fits without using the shares of merges, deletes and hints. */

@@ -5,6 +5,7 @@ import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.segments.Segment;
+import java.io.Closeable;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -70,31 +71,24 @@ public final class MergeSpace {
 
     /** Records that {@code bytes} are about to be written. */
     void copying(long bytes) {
-        mutex.lock();
-        try {
-            pendingBytes += bytes;
-            written += bytes;
-        } finally {
-            mutex.unlock();
-        }
+        add(bytes, bytes);
     }
 
     /** Records that {@code bytes} of the announced output have been written. */
     public void copied(long bytes) {
-        mutex.lock();
-        try {
-            pendingBytes -= bytes;
-        } finally {
-            mutex.unlock();
-        }
+        add(-bytes, 0);
     }
 
     /** Records that {@code bytes} of the announced output will not be written. */
     public void notCopied(long bytes) {
+        add(-bytes, -bytes);
+    }
+
+    private void add(long pending, long output) {
         mutex.lock();
         try {
-            pendingBytes -= bytes;
-            written -= bytes;
+            pendingBytes += pending;
+            written += output;
         } finally {
             mutex.unlock();
         }
@@ -117,18 +111,12 @@ public final class MergeSpace {
         }
     }
 
-    /** Deletes files. */
-    @FunctionalInterface
-    public interface Deletion {
-        void run() throws IOException;
-    }
-
-    /** Ends a failed round and runs {@code copies}, which deletes its outputs. */
-    public void abandon(Deletion copies) throws IOException {
+    /** Ends a failed round and closes {@code copies}, which deletes its outputs. */
+    public void abandon(Closeable copies) throws IOException {
         deleting.lock();
         try {
             end();
-            copies.run();
+            copies.close();
         } finally {
             deleting.unlock();
         }

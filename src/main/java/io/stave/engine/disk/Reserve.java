@@ -55,13 +55,8 @@ public final class Reserve {
 
     /** Returns the length of the existing file, or 0 if it is unreadable, which must not fail the open. */
     private static long left(StoreDirectory directory) {
-        try {
-            if (!directory.exists(NAME)) {
-                return 0;
-            }
-            try (ReadableFile left = directory.open(NAME)) {
-                return left.length();
-            }
+        try (ReadableFile left = directory.exists(NAME) ? directory.open(NAME) : null) {
+            return left == null ? 0 : left.length();
         } catch (IOException e) {
             new StoreLog(directory.path()).debug("could not determine the length of " + NAME, e);
             return 0;
@@ -83,28 +78,26 @@ public final class Reserve {
     boolean grow(long maxBytes) {
         mutex.lock();
         try {
-            try {
-                WritableFile open = file;
-                if (open == null) {
-                    // A file left by an earlier process cannot be extended.
-                    length = 0;
-                    directory.delete(NAME);
-                    open = directory.create(NAME);
-                    file = open;
-                }
-                int piece = (int) Math.min(PIECE, maxBytes - length);
-                if (piece <= 0) {
-                    return false;
-                }
-                // Write real zeros, because a sparse file would occupy no space.
-                open.write(ZEROS.slice(0, piece), length);
-                length += piece;
-                return true;
-            } catch (IOException e) {
-                logger.debug(NAME + " could not be extended", e);
-                cut(length);
+            WritableFile open = file;
+            if (open == null) {
+                // A file left by an earlier process cannot be extended.
+                length = 0;
+                directory.delete(NAME);
+                open = directory.create(NAME);
+                file = open;
+            }
+            int piece = (int) Math.min(PIECE, maxBytes - length);
+            if (piece <= 0) {
                 return false;
             }
+            // Write real zeros, because a sparse file would occupy no space.
+            open.write(ZEROS.slice(0, piece), length);
+            length += piece;
+            return true;
+        } catch (IOException e) {
+            logger.debug(NAME + " could not be extended", e);
+            cut(length);
+            return false;
         } finally {
             mutex.unlock();
         }
@@ -180,13 +173,11 @@ public final class Reserve {
         try {
             WritableFile open = file;
             file = null;
-            try {
-                if (open != null) {
-                    open.close();
-                }
-            } catch (IOException e) {
-                logger.debug(NAME + " could not be closed", e);
+            if (open != null) {
+                open.close();
             }
+        } catch (IOException e) {
+            logger.debug(NAME + " could not be closed", e);
         } finally {
             mutex.unlock();
         }

@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import io.stave.DiskRoom.Level;
 import io.stave.MergePlan;
 import io.stave.MergePolicy;
 import io.stave.Options;
@@ -10,12 +11,8 @@ import io.stave.engine.common.NanoClock;
 import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
-import io.stave.engine.disk.DiskPressure;
-import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.MergeController;
 import io.stave.engine.disk.MergeController.Priority;
-import io.stave.engine.disk.SegmentSizing;
-import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.WriteContext;
 import java.io.IOException;
 import java.time.Duration;
@@ -24,14 +21,15 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,11 +55,10 @@ public final class BackgroundMerge {
 
     private static final String UNREADABLE = "it could not be read recently";
 
+    private final WriteContext store;
     private final Merger merger;
     private final MergeInputs inputs;
     private final MergeController controller;
-    private final DiskSpace space;
-    private final SegmentSizing sizing;
     private final MergePolicy policy;
     private final NanoClock clock;
     private final InstantSource wallClock;
@@ -77,7 +74,7 @@ public final class BackgroundMerge {
     private final Set<Long> withoutGain = new HashSet<>();
 
     /** The files that the last plan excluded as unreadable. */
-    private List<String> unreadable = List.of();
+    private String unreadable = "";
 
     private long wait;
     private long waitUntil;
@@ -88,8 +85,8 @@ public final class BackgroundMerge {
     /** Bytes of garbage since the worker was last woken. Leader only. */
     private long garbage;
 
-    /** Lets callers wait for a merge to free space. */
-    private final Passes passes = new Passes();
+    /** The number of rounds that have freed space. */
+    private final AtomicLong gainfulRounds = new AtomicLong();
 
     private volatile @Nullable PassObserver observer;
 
@@ -103,67 +100,12 @@ public final class BackgroundMerge {
     private volatile boolean merging;
 
     /** Whether an open is waiting for the merges. */
-    private boolean catchingUp;
+    private volatile boolean catchingUp;
 
     /** Called on the worker after each successful pass. */
     interface PassObserver {
-
-        /**
-         * Returns the maximum delay until the next pass in nanoseconds, or {@link Worker#UNTIL_WOKEN} to stop
-         * observing.
-         */
+        /** Returns the maximum delay until the next pass, or {@link Worker#UNTIL_WOKEN} to stop observing. */
         long afterPass(boolean idle);
-    }
-
-    /** Counts the worker's planning passes. */
-    private static final class Passes {
-
-        private final Mutex mutex = new Mutex();
-
-        // Guarded by the mutex.
-        private long started;
-        private long ended;
-        private long madeRoom;
-        private boolean closed;
-
-        void begin() {
-            mutex.lock();
-            try {
-                started++;
-            } finally {
-                mutex.unlock();
-            }
-        }
-
-        void madeRoom() {
-            mutex.lock();
-            try {
-                madeRoom++;
-                mutex.signalAll();
-            } finally {
-                mutex.unlock();
-            }
-        }
-
-        void end() {
-            mutex.lock();
-            try {
-                ended++;
-                mutex.signalAll();
-            } finally {
-                mutex.unlock();
-            }
-        }
-
-        void close() {
-            mutex.lock();
-            try {
-                closed = true;
-                mutex.signalAll();
-            } finally {
-                mutex.unlock();
-            }
-        }
     }
 
     /** Why and until when a segment is excluded from merging. */
@@ -182,12 +124,11 @@ public final class BackgroundMerge {
             MergeInputs inputs,
             MergeController controller,
             LongSupplier sweeper) {
+        this.store = store;
         this.merger = merger;
         this.inputs = inputs;
         this.controller = controller;
-        this.sizing = store.sizing();
         this.policy = options.mergePolicy();
-        this.space = store.space();
         this.clock = store.settings().clock();
         this.wallClock = options.clock();
         this.sweeper = sweeper;
@@ -195,7 +136,7 @@ public final class BackgroundMerge {
         this.inline = store.settings().inline();
         this.logger = new StoreLog(store.directory().path());
         this.worker = store.worker("stave-merge", this::work);
-        this.wakeAfter = sizing.now() / WAKES_PER_SEGMENT;
+        this.wakeAfter = store.sizing().now() / WAKES_PER_SEGMENT;
     }
 
     /** Wakes the worker if there is already something to merge. */
@@ -225,15 +166,12 @@ public final class BackgroundMerge {
 
     /** Merges without throttling until no garbage is due or a round fails. */
     void catchUp() {
-        Runnable rounds = () -> {
-            catchingUp = true;
-            try {
-                while (work() == 0) {}
-            } finally {
-                catchingUp = false;
-            }
-        };
-        CompletableFuture.runAsync(rounds, worker::executeOrRun).join();
+        catchingUp = true;
+        try {
+            workUntil(() -> false);
+        } finally {
+            catchingUp = false;
+        }
     }
 
     /** Schedules a planning pass. Thread-safe. */
@@ -245,46 +183,37 @@ public final class BackgroundMerge {
 
     /** Schedules a sweep for expired values, even under the manual policy. Thread-safe. */
     public void wakeToSweep() {
-        boolean unused = wakeWorker();
-    }
-
-    /** Returns whether a worker was woken. */
-    private boolean wakeWorker() {
         if (inline) {
-            return false;
+            return;
         }
         // On a busy machine, writers can get far ahead before the worker runs.
         controller.expectProgress(merging);
-        boolean running = worker.wake();
-        if (!running) {
+        if (!worker.wake()) {
             controller.expectProgress(false);
+            if (!merger.closed()) {
+                errorHandler.recoverable().failed(Work.MERGES, new OutOfMemoryError("unable to create a thread"));
+            }
         }
-        if (!running && !merger.closed()) {
-            errorHandler.recoverable().failed(Work.MERGES, new OutOfMemoryError("unable to create a thread"));
-        }
-        return running;
     }
 
     /**
-     * Triggers a planning pass and waits for a round to free space. Returns false if none did: there is no garbage,
-     * merging fails, or the policy is manual. The caller must hold no lock and must not be the write leader.
+     * Waits for a round to free space. Returns false if none did: there is no garbage, merging fails, or the policy is
+     * manual. The caller must hold no lock and must not be the write leader.
      */
     public boolean awaitRoom() {
-        if (!policy.isAutomatic() || worker.isCurrentThread()) {
-            return false;
+        long before = gainfulRounds.get();
+        if (policy.isAutomatic() && !inline && !worker.isCurrentThread()) {
+            workUntil(() -> gainfulRounds.get() != before);
         }
-        passes.mutex.lock();
-        try {
-            long before = passes.madeRoom;
-            long next = passes.started + 1; // a running pass may have planned before the garbage existed
-            boolean runs = wakeWorker();
-            while (runs && !passes.closed && passes.ended < next && passes.madeRoom == before) {
-                passes.mutex.await();
-            }
-            return passes.madeRoom != before;
-        } finally {
-            passes.mutex.unlock();
-        }
+        return gainfulRounds.get() != before;
+    }
+
+    /** Has the worker run passes until it is done or has nothing to do at once, and waits for that. */
+    private void workUntil(BooleanSupplier done) {
+        Runnable passes = () -> {
+            while (!done.getAsBoolean() && work() == 0) {}
+        };
+        CompletableFuture.runAsync(passes, worker::executeOrRun).join();
     }
 
     /** Records that {@code bytes} have become garbage. Write leader only. */
@@ -300,19 +229,16 @@ public final class BackgroundMerge {
     public void close() {
         worker.close();
         controller.expectProgress(false);
-        passes.close();
     }
 
     /** Sweeps and runs at most one round. Returns the delay in nanoseconds until the next call. */
     long work() {
-        passes.begin();
         long delay = Worker.UNTIL_WOKEN;
         try {
             delay = sweepAndMerge();
             return delay;
         } finally {
             controller.expectProgress(merging && delay == 0 && !inline);
-            passes.end();
         }
     }
 
@@ -328,13 +254,7 @@ public final class BackgroundMerge {
         try {
             long again = Math.min(sweeper.getAsLong(), mergeOrWait());
             wait = 0;
-            if (unreadable.isEmpty()) {
-                errorHandler.recoverable().succeeded(Work.MERGES);
-            } else {
-                errorHandler
-                        .recoverable()
-                        .failed(Work.MERGES, new IOException("cannot read " + String.join(", ", unreadable)));
-            }
+            report(Work.MERGES, unreadable.isEmpty() ? null : new IOException("cannot read " + unreadable));
             return Math.min(again, notifyObserver());
         } catch (StoreClosedException e) {
             return Worker.UNTIL_WOKEN;
@@ -367,14 +287,14 @@ public final class BackgroundMerge {
         if (!policy.isAutomatic()) {
             return Worker.UNTIL_WOKEN;
         }
-        wakeAfter = sizing.now() / WAKES_PER_SEGMENT;
+        wakeAfter = store.sizing().now() / WAKES_PER_SEGMENT;
         long closedFor = untilAllowed();
         if (closedFor > 0) {
             merging = false;
             return closedFor;
         }
         merging = true;
-        controller.freeSpace(space.room().spareBytes(), space.volumeBytes());
+        controller.freeSpace(store.space().room().spareBytes(), store.space().volumeBytes());
         controller.expectProgress(true);
         MergePlan plan = choose();
         if (!plan.isEmpty() && withoutGain.containsAll(plan.segmentIds())) {
@@ -385,7 +305,7 @@ public final class BackgroundMerge {
         unreadable = plan.excluded().stream()
                 .filter(exclusion -> exclusion.reason().equals(UNREADABLE))
                 .map(MergePlan.Exclusion::fileName)
-                .toList();
+                .collect(Collectors.joining(", "));
         if (plan.isEmpty()) {
             idle = true;
             withoutGain.clear();
@@ -398,34 +318,30 @@ public final class BackgroundMerge {
     /** Reports whether conversion is stalled, and returns when to retry: nothing signals that space was freed. */
     private long reportConversion() {
         IOException stall = unreadable.isEmpty() ? inputs.conversionStall() : null;
-        if (stall == null) {
-            errorHandler.recoverable().succeeded(Work.CONVERSION);
-            return Worker.UNTIL_WOKEN;
+        report(Work.CONVERSION, stall);
+        return stall == null ? Worker.UNTIL_WOKEN : MAX_BACKOFF_NANOS;
+    }
+
+    private void report(Work work, @Nullable IOException failure) {
+        if (failure == null) {
+            errorHandler.recoverable().succeeded(work);
+        } else {
+            errorHandler.recoverable().failed(work, failure);
         }
-        errorHandler.recoverable().failed(Work.CONVERSION, stall);
-        return MAX_BACKOFF_NANOS;
     }
 
     private void round(MergePlan plan) throws IOException {
-        MergeCounters counters = merger.round(plan, priority());
+        Priority routine = converting ? Priority.CONVERSION : Priority.BACKGROUND;
+        Priority paced = inputs.pressure() == Level.AMPLE ? routine : Priority.URGENT;
+        MergeCounters counters = merger.round(plan, catchingUp ? Priority.FOREGROUND : paced);
         if (!counters.inputs.isEmpty()) {
             withoutGain.clear();
         }
         withoutGain.addAll(counters.withoutGain);
         counters.unreadable.forEach(id -> exclude(id, UNREADABLE));
         if (counters.bytesReclaimed() > 0) {
-            passes.madeRoom();
+            gainfulRounds.incrementAndGet();
         }
-    }
-
-    private Priority priority() throws IOException {
-        if (catchingUp) {
-            return Priority.FOREGROUND;
-        }
-        if (inputs.pressure() != DiskPressure.NONE) {
-            return Priority.URGENT;
-        }
-        return converting ? Priority.CONVERSION : Priority.BACKGROUND;
     }
 
     /** Plans a round. Reclaiming garbage takes precedence over compressing or decompressing. */
@@ -450,23 +366,19 @@ public final class BackgroundMerge {
 
     /** Returns the time until the next exclusion ends, and forgets those that ended long ago. */
     private long untilNextExclusionEnds() {
-        long next = Worker.UNTIL_WOKEN;
-        for (Iterator<TemporaryExclusion> all = exclusions.values().iterator(); all.hasNext(); ) {
-            long left = all.next().until - clock.nanos();
-            if (left > 0) {
-                next = Math.min(next, left);
-            } else if (left < -2 * MAX_EXCLUSION_NANOS) {
-                all.remove();
-            }
-        }
-        return next;
+        long now = clock.nanos();
+        exclusions.values().removeIf(exclusion -> exclusion.until - now < -2 * MAX_EXCLUSION_NANOS);
+        return exclusions.values().stream()
+                .mapToLong(exclusion -> exclusion.until - now)
+                .filter(left -> left > 0)
+                .reduce(Worker.UNTIL_WOKEN, Math::min);
     }
 
     /** Returns the nanoseconds until the merge window opens, or 0 if it is open or disk space is low. Thread-safe. */
     long untilAllowed() throws IOException {
         LocalTime from = policy.from();
         LocalTime until = policy.until();
-        if (from == null || until == null || inputs.pressure() != DiskPressure.NONE) {
+        if (from == null || until == null || inputs.pressure() != Level.AMPLE) {
             return 0;
         }
         return untilWindowOpens(from, until, LocalTime.ofInstant(wallClock.instant(), ZoneId.systemDefault()));

@@ -1,9 +1,9 @@
 package io.stave.engine.merge;
 
+import io.stave.DiskRoom.Level;
 import io.stave.StaveException;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
-import io.stave.engine.disk.DiskPressure;
 import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.image.ImageSaver;
 import io.stave.engine.io.ReadableFile;
@@ -122,7 +122,7 @@ public final class CatchUp {
         int earlierProcesses = store.manifestEditor().history().epochsAfter(backlog.sequence) - 1;
         return (earlierProcesses >= MIN_PROCESSES
                         && (newSegments >= MAX_SEGMENTS || spareBytes <= 0 || blobsReach(spareBytes, lastOldId)))
-                || store.space().pressure() != DiskPressure.NONE
+                || store.space().pressure() != Level.AMPLE
                 || (backlog.awaitsWindow && merges.untilAllowed() == 0);
     }
 

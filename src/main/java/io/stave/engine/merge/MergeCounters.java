@@ -31,29 +31,25 @@ final class MergeCounters {
 
     private long bytesRead;
     private long bytesWritten;
-    private long recordsCopied;
-    private long recordsDropped;
-    private long tombstonesKept;
-    private long tombstonesDropped;
+    long recordsCopied;
+    long recordsDropped;
+    long tombstonesKept;
+    long tombstonesDropped;
 
     /** Restarts the timer, since the merge may have waited for another one. */
     void begin() {
         started = System.nanoTime();
     }
 
-    void add(MergeJob round, List<Segment> from) {
+    void add(List<Segment> from, List<ListedSegment> to) {
         for (Segment input : from) {
             inputs.add(input.id());
             bytesRead += input.length();
         }
-        for (ListedSegment output : round.outputs()) {
+        for (ListedSegment output : to) {
             outputs.add(output.id());
             bytesWritten += output.length();
         }
-        recordsCopied += round.recordsCopied();
-        recordsDropped += round.recordsDropped();
-        tombstonesKept += round.tombstonesKept();
-        tombstonesDropped += round.tombstonesDropped();
     }
 
     /** The reduction in total segment size, in bytes. */
@@ -61,14 +57,9 @@ final class MergeCounters {
         return bytesRead - bytesWritten;
     }
 
-    /** The time since the merge began. */
-    long nanos() {
-        return System.nanoTime() - started;
-    }
-
     MergeReport report() {
         return new MergeReport(
-                Duration.ofNanos(nanos()),
+                Duration.ofNanos(System.nanoTime() - started),
                 inputs,
                 outputs,
                 bytesRead,

@@ -1,8 +1,8 @@
 package io.stave.engine.merge;
 
+import io.stave.DiskRoom.Level;
 import io.stave.MergePlan;
 import io.stave.MergePolicy;
-import io.stave.engine.disk.DiskPressure;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.disk.SegmentSizing;
@@ -80,36 +80,26 @@ public final class MergeInputs {
                         policy, sizing.minGarbage(), sizing.now(), space.roomForCopies(), pressure()));
     }
 
-    /** Plans a background round that compresses or decompresses. */
+    /** Plans a background round that compresses or decompresses about one segment, within half of the free space. */
     MergePlan forConversion(LongFunction<@Nullable String> refused) throws IOException {
-        List<Segment> round = nextToConvert(refused);
+        boolean compress = compression.compresses();
+        List<Segment> waiting = unconverted(compress)
+                .filter(segment -> refused.apply(segment.id()) == null)
+                .toList();
+        List<Segment> round = List.of();
+        if (!waiting.isEmpty() && !lacksZstd() && (compress || pressure() == Level.AMPLE)) {
+            long room = compress ? space.roomForCopies() / 2 : roomToDecompress();
+            ToLongFunction<Segment> cost = input -> CompressionPolicy.bytesToCopy(input, compress);
+            waiting = waiting.stream()
+                    .filter(one -> cost.applyAsLong(one) <= room)
+                    .toList();
+            round = firstWithin(waiting, cost, Math.min(room, sizing.now()));
+        }
         return new MergePlan(
                 round.stream().map(Segment::stats).toList(),
                 round.stream().mapToLong(MergeSpace::maxBytesToCopy).sum(),
                 round.stream().mapToLong(Segment::deadBytes).sum(),
                 List.of());
-    }
-
-    /** Returns about one segment's worth of segments in the wrong encoding, as far as half of the free space allows. */
-    private List<Segment> nextToConvert(LongFunction<@Nullable String> refused) throws IOException {
-        boolean compress = compression.compresses();
-        List<Segment> waiting = unconverted(compress)
-                .filter(segment -> refused.apply(segment.id()) == null)
-                .toList();
-        if (waiting.isEmpty() || lacksZstd() || (!compress && pressure() != DiskPressure.NONE)) {
-            return List.of();
-        }
-        long budget = compress ? space.roomForCopies() / 2 : roomToDecompress();
-        List<Segment> round = new ArrayList<>();
-        long bytes = 0;
-        for (Segment segment : waiting) {
-            long with = bytes + CompressionPolicy.bytesToCopy(segment, compress);
-            if (with <= budget && (round.isEmpty() || with <= sizing.now())) {
-                round.add(segment);
-                bytes = with;
-            }
-        }
-        return round;
     }
 
     private Stream<Segment> unconverted(boolean compress) {
@@ -136,7 +126,7 @@ public final class MergeInputs {
     boolean lacksZstd() throws IOException {
         return ZstdLibrary.deferred()
                 && (compression.compresses() || CompressionPolicy.anyCompressed(segments.list()))
-                && (space.pressure() != DiskPressure.NONE || !ZstdLibrary.retry());
+                && (space.pressure() != Level.AMPLE || !ZstdLibrary.retry());
     }
 
     private long roomToDecompress() throws IOException {
@@ -172,7 +162,7 @@ public final class MergeInputs {
             long bytes = round.stream()
                     .mapToLong(input -> CompressionPolicy.bytesToCopy(input, false))
                     .sum();
-            if (pressure() != DiskPressure.NONE || bytes > roomToDecompress()) {
+            if (pressure() != Level.AMPLE || bytes > roomToDecompress()) {
                 return compression.verbatim(round);
             }
         }
@@ -189,8 +179,8 @@ public final class MergeInputs {
      * Returns the disk pressure, provided that a merge can relieve it. It cannot while the inputs of earlier rounds are
      * still in use: its output would take space, and theirs has not been freed yet.
      */
-    DiskPressure pressure() throws IOException {
-        return segments.all().size() == segments.list().size() ? space.pressure() : DiskPressure.NONE;
+    Level pressure() throws IOException {
+        return segments.all().size() == segments.list().size() ? space.pressure() : Level.AMPLE;
     }
 
     private List<Candidate> candidates(LongFunction<@Nullable String> refused) {
@@ -228,7 +218,7 @@ public final class MergeInputs {
 
     private boolean diskIsLow() {
         try {
-            return pressure() != DiskPressure.NONE;
+            return pressure() != Level.AMPLE;
         } catch (IOException e) {
             return false; // unknown; the operation that needs the space will find out
         }
@@ -260,6 +250,11 @@ public final class MergeInputs {
             budget = space.roomForCopies() / 2;
             inputs.sort(Comparator.comparingLong(cost));
         }
+        return firstWithin(inputs, cost, budget);
+    }
+
+    /** Returns the first inputs whose cost is within the budget, and at least one if there is any. */
+    private static List<Segment> firstWithin(List<Segment> inputs, ToLongFunction<Segment> cost, long budget) {
         List<Segment> round = new ArrayList<>();
         long bytes = 0;
         for (Segment input : inputs) {

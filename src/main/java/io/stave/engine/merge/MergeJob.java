@@ -297,7 +297,7 @@ final class MergeJob {
         for (int i = 0; i < copies.size(); i++) {
             outputs.get(i).tally().addTo(copies.get(i));
         }
-        context.keydirUpdater().repointed(recordsCopied + tombstonesKept());
+        context.keydirUpdater().repointed(recordsCopied + tombstonesCopied + putsToTombstones);
         progress.finish();
     }
 
@@ -324,20 +324,17 @@ final class MergeJob {
         return recordsDropped() > 0 || stored > 0 || uncompressed > 0;
     }
 
-    long recordsCopied() {
-        return recordsCopied;
-    }
-
-    long recordsDropped() {
+    private long recordsDropped() {
         return inputRecords - inputTombstones - recordsCopied - putsToTombstones;
     }
 
-    long tombstonesKept() {
-        return tombstonesCopied + putsToTombstones;
-    }
-
-    long tombstonesDropped() {
-        return inputTombstones - tombstonesCopied;
+    /** Adds this round to the totals of its merge. */
+    void addTo(MergeCounters totals) {
+        totals.add(inputs, outputs());
+        totals.recordsCopied += recordsCopied;
+        totals.recordsDropped += recordsDropped();
+        totals.tombstonesKept += tombstonesCopied + putsToTombstones;
+        totals.tombstonesDropped += inputTombstones - tombstonesCopied;
     }
 
     /** The highest sequence of a delete or expired value that was dropped without a trace, or 0. */
@@ -359,20 +356,12 @@ final class MergeJob {
         }
     }
 
-    /** Deletes the outputs of an abandoned round, on a best-effort basis. */
+    /** Deletes the outputs of an abandoned round. The next open deletes any that a failure leaves. */
     void discard() throws IOException {
         close();
-        IOException failure = null;
         for (long id : created) {
-            try {
-                context.store().directory().delete(SegmentNames.segment(id));
-                context.store().directory().delete(HintFile.name(id));
-            } catch (IOException e) {
-                failure = e;
-            }
-        }
-        if (failure != null) {
-            throw failure;
+            context.store().directory().delete(SegmentNames.segment(id));
+            context.store().directory().delete(HintFile.name(id));
         }
     }
 }

@@ -1,10 +1,10 @@
 package io.stave.engine.merge;
 
+import io.stave.DiskRoom.Level;
 import io.stave.MergePlan;
 import io.stave.MergePlan.Exclusion;
 import io.stave.MergePolicy;
 import io.stave.SegmentStats;
-import io.stave.engine.disk.DiskPressure;
 import io.stave.engine.disk.GarbageMarks;
 import io.stave.engine.format.segment.SegmentHeader;
 import java.util.ArrayList;
@@ -86,7 +86,7 @@ public final class MergePicker {
      * @param length the target length of a new segment, in bytes
      * @param room the bytes available for output
      */
-    record Parameters(MergePolicy policy, long minGarbage, long length, long room, DiskPressure pressure) {}
+    record Parameters(MergePolicy policy, long minGarbage, long length, long room, Level pressure) {}
 
     /**
      * A segment that may be merged.
@@ -216,15 +216,15 @@ public final class MergePicker {
                 : Double.MAX_VALUE;
         double minRatio =
                 switch (limits.pressure) {
-                    case NONE -> overThreshold;
-                    case OF_PUTS -> Math.min(overThreshold, worthCopying);
-                    case OF_DELETES -> 0;
+                    case AMPLE -> overThreshold;
+                    case LOW -> Math.min(overThreshold, worthCopying);
+                    case EXHAUSTED -> 0;
                 };
         long minGain =
                 switch (limits.pressure) {
-                    case NONE -> limits.length / MIN_GAIN_DIVISOR;
-                    case OF_PUTS -> limits.length / MIN_URGENT_GAIN_DIVISOR;
-                    case OF_DELETES -> 1;
+                    case AMPLE -> limits.length / MIN_GAIN_DIVISOR;
+                    case LOW -> limits.length / MIN_URGENT_GAIN_DIVISOR;
+                    case EXHAUSTED -> 1;
                 };
         List<Input> wanted = inputs.stream()
                 .filter(input -> input.gain > 0)
@@ -241,9 +241,8 @@ public final class MergePicker {
     private static List<Input> forGarbage(List<Input> wanted, Parameters limits) {
         List<Input> sorted = new ArrayList<>(wanted);
         // On a full disk, the space that a round frees now matters more than the copies that it saves later.
-        sorted.sort(
-                Comparator.<Input>comparingDouble(limits.pressure == DiskPressure.NONE ? Input::score : Input::ratio)
-                        .reversed());
+        sorted.sort(Comparator.<Input>comparingDouble(limits.pressure == Level.AMPLE ? Input::score : Input::ratio)
+                .reversed());
         if (!sorted.isEmpty() && sorted.get(0).maxBytesToCopy() > limits.room / 2) {
             sorted.sort(Comparator.comparingLong(Input::maxBytesToCopy));
         }

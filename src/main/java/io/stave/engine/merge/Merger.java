@@ -8,15 +8,12 @@ import io.stave.StoreClosedException;
 import io.stave.StoreFullException;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.Counters;
-import io.stave.engine.common.EventDispatcher;
-import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.Failures;
 import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.MergeController;
 import io.stave.engine.disk.MergeController.Priority;
-import io.stave.engine.disk.SegmentSizing;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentNames;
@@ -76,13 +73,9 @@ public final class Merger {
     private final MergeInputs inputs;
     private final Snapshots snapshots;
     private final BackgroundErrorHandler errorHandler;
-    private final Counters counters;
     private final Sweeper sweeper;
     private final MergeController controller;
-    private final ExpiryClock clock;
-    private final SegmentSizing sizing;
     private final DiskSpace space;
-    private final EventDispatcher events;
     private final StoreLog logger;
 
     private final ReentrantLock merging = new ReentrantLock();
@@ -113,57 +106,52 @@ public final class Merger {
         this.inputs = inputs;
         this.snapshots = snapshots;
         this.errorHandler = store.errorHandler();
-        this.counters = store.counters();
         this.sweeper = sweeper;
         this.controller = controller;
-        this.clock = store.clock();
-        this.sizing = store.sizing();
         this.space = store.space();
-        this.events = store.events();
         this.logger = new StoreLog(directory.path());
     }
 
     /** Merges the chosen segments, or all if {@code chosen} is null. */
     public MergeReport merge(@Nullable Collection<Long> chosen) {
-        MergeCounters merged = new MergeCounters();
-        reported(merged, false, () -> merge(chosen, merged));
-        return merged.report();
+        return reported(false, merged -> merge(chosen, merged)).report();
     }
 
-    private void reported(MergeCounters merged, boolean background, Runnable merge) {
-        Object jfrEvent = events.beginMerge();
+    /** Executes a background plan in one round. Skips inputs that have been merged since. */
+    MergeCounters round(MergePlan plan, Priority priority) {
+        return reported(true, merged -> {
+            run(inputs.of(plan), null, merged, priority);
+            settle();
+        });
+    }
+
+    private interface Rounds {
+        void run(MergeCounters merged) throws IOException;
+    }
+
+    private MergeCounters reported(boolean background, Rounds rounds) {
+        MergeCounters merged = new MergeCounters();
+        Object jfrEvent = store.events().beginMerge();
         try {
-            merge.run();
+            exclusively(rounds, merged);
         } catch (RuntimeException | Error e) {
-            events.merged(jfrEvent, background, merged.report(), e);
+            store.events().merged(jfrEvent, background, merged.report(), e);
             throw e;
         }
-        events.merged(jfrEvent, background, merged.report(), null);
+        store.events().merged(jfrEvent, background, merged.report(), null);
+        return merged;
     }
 
-    private void merge(@Nullable Collection<Long> chosen, MergeCounters merged) {
+    private void exclusively(Rounds rounds, MergeCounters merged) {
         merging.lock();
         try {
-            begin();
-            MergePlan plan = plan(chosen);
-            if (plan.inputs().stream().anyMatch(input -> input.state() == SegmentStats.State.ACTIVE)) {
-                writeQueue.forceThen(log::roll);
-                StaveException unsealed = sealer.await();
-                ensureOpen();
-                plan = plan(chosen);
-                if (unsealed != null && inputs.of(plan).isEmpty()) {
-                    throw unsealed;
-                }
+            ensureOpen();
+            awaitKeydir.run(); // a merge drops every record that the keydir does not know
+            merged.begin();
+            rounds.run(merged);
+            if (!merged.inputs.isEmpty()) {
+                store.counters().merges.incrementAndGet();
             }
-            runAll(inputs.of(plan), merged);
-            if (!merged.notRecoded.isEmpty()) {
-                recodeRemainder(merged);
-            }
-            if (chosen == null && merged.unreadable.isEmpty()) {
-                errorHandler.recoverable().succeeded(Work.MERGES);
-                errorHandler.recoverable().succeeded(Work.CONVERSION);
-            }
-            count(merged);
         } catch (NoSpaceException e) {
             throw new StoreFullException(doing(), NO_SPACE_ADVICE, e);
         } catch (IOException e) {
@@ -171,6 +159,27 @@ public final class Merger {
         } finally {
             end();
             merging.unlock();
+        }
+    }
+
+    private void merge(@Nullable Collection<Long> chosen, MergeCounters merged) throws IOException {
+        MergePlan plan = plan(chosen);
+        if (plan.inputs().stream().anyMatch(input -> input.state() == SegmentStats.State.ACTIVE)) {
+            writeQueue.forceThen(log::roll);
+            StaveException unsealed = sealer.await();
+            ensureOpen();
+            plan = plan(chosen);
+            if (unsealed != null && inputs.of(plan).isEmpty()) {
+                throw unsealed;
+            }
+        }
+        runAll(inputs.of(plan), merged);
+        if (!merged.notRecoded.isEmpty()) {
+            recodeRemainder(merged);
+        }
+        if (chosen == null && merged.unreadable.isEmpty()) {
+            errorHandler.recoverable().succeeded(Work.MERGES);
+            errorHandler.recoverable().succeeded(Work.CONVERSION);
         }
     }
 
@@ -206,36 +215,6 @@ public final class Merger {
         return inputs.planManual(chosen);
     }
 
-    /** Executes a background plan in one round. Skips inputs that have been merged since. */
-    MergeCounters round(MergePlan plan, Priority priority) {
-        MergeCounters merged = new MergeCounters();
-        reported(merged, true, () -> round(plan, priority, merged));
-        return merged;
-    }
-
-    private void round(MergePlan plan, Priority priority, MergeCounters merged) {
-        merging.lock();
-        try {
-            begin();
-            merged.begin();
-            List<Segment> planned = inputs.of(plan);
-            run(planned, null, merged, priority);
-            settle();
-            count(merged);
-        } catch (IOException e) {
-            throw Failures.translate(doing(), e, errorHandler);
-        } finally {
-            end();
-            merging.unlock();
-        }
-    }
-
-    /** Waits for the keydir to be loaded: a merge drops every record that the keydir does not know. */
-    private void begin() {
-        ensureOpen();
-        awaitKeydir.run();
-    }
-
     /** Whether a merge is running. */
     public boolean running() {
         return merging.isLocked();
@@ -244,12 +223,6 @@ public final class Merger {
     /** Whether the running merge should stop pausing, because it is cancelled or another merge is waiting. */
     private boolean awaited() {
         return closed || merging.hasQueuedThreads();
-    }
-
-    private void count(MergeCounters merged) {
-        if (!merged.inputs.isEmpty()) {
-            counters.merges.incrementAndGet();
-        }
     }
 
     /** Ends a round. If space is low, waits for its inputs to be deleted before the next round starts. */
@@ -295,13 +268,13 @@ public final class Merger {
         boolean verbatim = inputs.lacksZstd();
         while (!selected.isEmpty()) {
             ensureOpen();
-            try {
+            try (MergeController.Round pace = controller.begin(selected, priority, this::awaited)) {
                 RoundEncoding encoding = verbatim
                         ? inputs.compression().verbatim(selected)
                         : inputs.encodingFor(store, selected, remaining, this::ensureOpen);
                 List<Segment> before = List.copyOf(selected);
                 selected.removeAll(inputs.compression().markStandalone(encoding));
-                List<Segment> copies = selected.isEmpty() ? List.of() : attempt(selected, encoding, merged, priority);
+                List<Segment> copies = selected.isEmpty() ? List.of() : attempt(selected, encoding, merged, pace);
                 if (verbatim) {
                     Stream.concat(before.stream(), copies.stream()).forEach(kept -> merged.notRecoded.add(kept.id()));
                 }
@@ -320,15 +293,9 @@ public final class Merger {
 
     /** Runs a round once, and returns its committed outputs. */
     private List<Segment> attempt(
-            List<Segment> selected, RoundEncoding encoding, MergeCounters merged, Priority priority)
+            List<Segment> selected, RoundEncoding encoding, MergeCounters merged, MergeController.Round pace)
             throws IOException {
-        try (MergeController.Round pace = controller.begin(selected, priority, this::awaited)) {
-            return execute(newRound(selected, encoding, pace), selected, encoding, merged);
-        }
-    }
-
-    private List<Segment> execute(MergeJob round, List<Segment> selected, RoundEncoding encoding, MergeCounters merged)
-            throws IOException {
+        MergeJob round = newRound(selected, encoding, pace);
         List<Segment> copies = new ArrayList<>();
         try {
             space.round().begin(selected);
@@ -360,7 +327,7 @@ public final class Merger {
         MergeContext context = new MergeContext(
                 store,
                 keydirUpdater,
-                clock.forDropping(),
+                store.clock().forDropping(),
                 inputs.retainAfter(),
                 encoding,
                 new OutputBudget(space, selected, encoding.growth()),
@@ -369,7 +336,7 @@ public final class Merger {
                 pace::moved,
                 pace::progress,
                 logger);
-        return new MergeJob(context, selected, segments.list(), sizing.now());
+        return new MergeJob(context, selected, segments.list(), store.sizing().now());
     }
 
     private void exclude(UnmergeableSegmentException refused, List<Segment> selected, MergeCounters merged) {
@@ -381,11 +348,6 @@ public final class Merger {
             manifestEditor.markDamaged(input.id());
         } else {
             merged.unreadable.add(input.id());
-        }
-        for (Throwable other : refused.getSuppressed()) {
-            if (other instanceof UnmergeableSegmentException another) {
-                exclude(another, selected, merged);
-            }
         }
     }
 
@@ -426,24 +388,18 @@ public final class Merger {
         if (round.tombstonesEvaluated()) {
             markEvaluated(copies);
         }
-        merged.add(round, inputs);
-        counters.mergeBytesRead.addAndGet(
-                inputs.stream().mapToLong(Segment::length).sum());
-        counters.mergeBytesWritten.addAndGet(
-                round.outputs().stream().mapToLong(ListedSegment::length).sum());
+        round.addTo(merged);
+        Counters counters = store.counters();
+        inputs.forEach(input -> counters.mergeBytesRead.addAndGet(input.length()));
+        copies.forEach(copy -> counters.mergeBytesWritten.addAndGet(copy.length()));
     }
 
     /** Notifies newer segments of the reclaimed garbage, since tombstones kept because of it may now be droppable. */
     private void notifyReclaimed(List<Segment> gone) {
         for (Segment segment : segments.list()) {
-            List<Segment> older = gone.stream()
+            gone.stream()
                     .filter(input -> input.minSequence() < segment.maxSequence())
-                    .toList();
-            if (!older.isEmpty()) {
-                segment.olderReclaimed(older.stream()
-                        .mapToLong(input -> input.deadBytes() + input.tombstoneBytes())
-                        .sum());
-            }
+                    .forEach(input -> segment.olderReclaimed(input.deadBytes() + input.tombstoneBytes()));
         }
     }
 

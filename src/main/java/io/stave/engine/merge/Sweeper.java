@@ -2,19 +2,14 @@ package io.stave.engine.merge;
 
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
-import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.hint.HintVisitor;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordFormat;
-import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
-import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.log.WriteContext;
-import io.stave.engine.read.ReadPath;
-import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.write.KeydirUpdater;
 import java.io.IOException;
@@ -52,12 +47,8 @@ public final class Sweeper {
     /** The minimum length of that pause. */
     private static final long UNSEALED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final StoreDirectory directory;
-    private final LiveSegments segments;
-    private final KeyHash hash;
-    private final ReadPath reads;
+    private final WriteContext store;
     private final KeydirUpdater keydirUpdater;
-    private final ExpiryClock clock;
     private final LongSupplier nanos;
 
     private final ReentrantLock sweeping = new ReentrantLock();
@@ -68,12 +59,8 @@ public final class Sweeper {
     private long unsealedPause;
 
     public Sweeper(WriteContext store, KeydirUpdater keydirUpdater, LongSupplier nanos) {
-        this.directory = store.directory();
-        this.segments = store.segments();
-        this.hash = store.hash();
-        this.reads = store.reads();
+        this.store = store;
         this.keydirUpdater = keydirUpdater;
-        this.clock = store.clock();
         this.nanos = nanos;
         this.unsealedSwept = nanos.getAsLong();
     }
@@ -85,9 +72,9 @@ public final class Sweeper {
     public long sweep() {
         sweeping.lock();
         try {
-            long now = clock.forDropping();
+            long now = store.clock().forDropping();
             List<Segment> unsealed = new ArrayList<>();
-            for (Segment segment : segments.list()) {
+            for (Segment segment : store.segments().list()) {
                 if (segment.state() != Segment.State.SEALED) {
                     unsealed.add(segment);
                 } else if (segment.sweepDue() <= now) {
@@ -119,8 +106,8 @@ public final class Sweeper {
     void sweepAll() {
         sweeping.lock();
         try {
-            long now = clock.forDropping();
-            for (Segment segment : segments.list()) {
+            long now = store.clock().forDropping();
+            for (Segment segment : store.segments().list()) {
                 if (segment.earliestExpiry() <= now) {
                     sweep(segment, now);
                 }
@@ -142,7 +129,7 @@ public final class Sweeper {
         long next = Segment.NO_EXPIRY;
         long left = unsealedPause - (nanos.getAsLong() - unsealedSwept);
         long unsealedNext = left <= 0 ? now : now + 1 + TimeUnit.NANOSECONDS.toMillis(left);
-        for (Segment segment : segments.list()) {
+        for (Segment segment : store.segments().list()) {
             if (segment.state() == Segment.State.SEALED) {
                 next = Math.min(next, segment.sweepDue());
             } else if (segment.earliestExpiry() != Segment.NO_EXPIRY) {
@@ -171,7 +158,7 @@ public final class Sweeper {
         } catch (IOException | StaveException e) {
             // Harmless: reads detect expired values without a sweep, so they only waste space. A merge may also have
             // just deleted the segment.
-            new StoreLog(directory.path()).debug(segment.name() + " could not be swept", e);
+            new StoreLog(store.directory().path()).debug(segment.name() + " could not be swept", e);
             segment.sweepNotBefore(now + RETRY_MILLIS);
         } finally {
             segment.registerExpiry(earliest);
@@ -202,9 +189,9 @@ public final class Sweeper {
             if (expiry == RecordFormat.NO_EXPIRY) {
                 return;
             }
-            hash.hash(entry.buffer(), entry.keyPosition(), entry.keyLength(), fingerprint);
+            store.hash().hash(entry.buffer(), entry.keyPosition(), entry.keyLength(), fingerprint);
             key.at(entry.buffer(), entry.keyPosition(), entry.keyLength());
-            boolean live = reads.findPublished(fingerprint.high, fingerprint.low, key, location)
+            boolean live = store.reads().findPublished(fingerprint.high, fingerprint.low, key, location)
                     && location.segment == segment.handle()
                     && location.offset == entry.offset();
             if (!live) {

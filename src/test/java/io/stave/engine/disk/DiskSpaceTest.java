@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.DiskRoom.Level;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
@@ -273,13 +274,13 @@ class DiskSpaceTest {
     @Test
     void diskPressureIsReportedBeforeWritesAreRejected() throws IOException {
         directory.usable(KEPT + 2 * SEGMENT);
-        assertEquals(DiskPressure.NONE, space.pressure());
+        assertEquals(Level.AMPLE, space.pressure());
         directory.usable(KEPT + 2 * SEGMENT - 1);
-        assertEquals(DiskPressure.OF_PUTS, space.pressure());
+        assertEquals(Level.LOW, space.pressure());
         directory.usable(MERGE + DELETES / 2);
-        assertEquals(DiskPressure.OF_PUTS, space.pressure());
+        assertEquals(Level.LOW, space.pressure());
         directory.usable(MERGE + DELETES / 2 - 1);
-        assertEquals(DiskPressure.OF_DELETES, space.pressure());
+        assertEquals(Level.EXHAUSTED, space.pressure());
     }
 
     @Test

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.DiskRoom.Level;
 import io.stave.MergePlan;
 import io.stave.MergePolicy;
 import io.stave.SegmentStats;
 import io.stave.SegmentStats.State;
-import io.stave.engine.disk.DiskPressure;
 import io.stave.engine.merge.MergePicker.Candidate;
 import io.stave.engine.merge.MergePicker.Parameters;
 import io.stave.engine.merge.MergePicker.Tombstones;
@@ -73,8 +73,7 @@ class MergePickerTest {
     }
 
     private static MergePlan next(MergePolicy policy, Candidate... segments) {
-        return MergePicker.background(
-                List.of(segments), new Parameters(policy, 0, LENGTH, 1L << 40, DiskPressure.NONE));
+        return MergePicker.background(List.of(segments), new Parameters(policy, 0, LENGTH, 1L << 40, Level.AMPLE));
     }
 
     private static String reason(MergePlan plan, long id) {
@@ -136,7 +135,7 @@ class MergePickerTest {
     void oldSegmentGoesBeforeAYoungOneWithMoreGarbage() {
         Candidate[] segments = {segment(1, 7000, 3000), segment(2, 10_000, 0), segment(3, 5500, 4500)};
         assertEquals(List.of(1L), next(POLICY, segments).segmentIds());
-        Parameters lowDisk = new Parameters(POLICY, 0, LENGTH, 1 << 20, DiskPressure.OF_PUTS);
+        Parameters lowDisk = new Parameters(POLICY, 0, LENGTH, 1 << 20, Level.LOW);
         assertEquals(
                 List.of(3L), MergePicker.background(List.of(segments), lowDisk).segmentIds());
     }
@@ -219,7 +218,7 @@ class MergePickerTest {
     @Test
     void largerSegmentsAreCombinedAboveAThousandSegments() {
         long length = 256 << 20;
-        Parameters parameters = new Parameters(POLICY, 0, length, 1L << 40, DiskPressure.NONE);
+        Parameters parameters = new Parameters(POLICY, 0, length, 1L << 40, Level.AMPLE);
         Candidate[] many = new Candidate[1_001];
         Arrays.setAll(many, i -> segment(i + 1, length / 5, 0));
         assertTrue(MergePicker.background(List.of(many).subList(1, 1_001), parameters)
@@ -234,9 +233,9 @@ class MergePickerTest {
     void smallSegmentThresholdScalesWithTargetSegmentSize() {
         Candidate[] early = new Candidate[12];
         Arrays.setAll(early, i -> segment(i + 1, (1 << 20) - 1000, 0));
-        Parameters parameters = new Parameters(POLICY, 0, 60 << 20, 1L << 40, DiskPressure.NONE);
+        Parameters parameters = new Parameters(POLICY, 0, 60 << 20, 1L << 40, Level.AMPLE);
         assertTrue(MergePicker.background(List.of(early), parameters).isEmpty());
-        Parameters larger = new Parameters(POLICY, 0, 256 << 20, 1L << 40, DiskPressure.NONE);
+        Parameters larger = new Parameters(POLICY, 0, 256 << 20, 1L << 40, Level.AMPLE);
         assertEquals(12, MergePicker.background(List.of(early), larger).inputs().size());
     }
 
@@ -244,19 +243,18 @@ class MergePickerTest {
     void nearlyFullDiskLowersTheMergeThresholds() {
         Candidate[] segments = {segment(1, 9000, 900), segment(2, 9500, 400)};
         assertTrue(next(POLICY, segments).isEmpty());
-        MergePlan urgent = MergePicker.background(
-                List.of(segments), new Parameters(POLICY, 0, LENGTH, 1 << 20, DiskPressure.OF_PUTS));
+        MergePlan urgent =
+                MergePicker.background(List.of(segments), new Parameters(POLICY, 0, LENGTH, 1 << 20, Level.LOW));
         assertEquals(List.of(1L), urgent.segmentIds());
     }
 
     @Test
     void anyGarbageIsMergedWhenDiskIsTooFullForDeletes() {
         Candidate[] segments = {segment(1, 9000, 12), segment(2, 9500, 0)};
-        assertTrue(MergePicker.background(
-                        List.of(segments), new Parameters(POLICY, 0, LENGTH, 1 << 20, DiskPressure.OF_PUTS))
+        assertTrue(MergePicker.background(List.of(segments), new Parameters(POLICY, 0, LENGTH, 1 << 20, Level.LOW))
                 .isEmpty());
-        MergePlan plan = MergePicker.background(
-                List.of(segments), new Parameters(POLICY, 0, LENGTH, 1 << 20, DiskPressure.OF_DELETES));
+        MergePlan plan =
+                MergePicker.background(List.of(segments), new Parameters(POLICY, 0, LENGTH, 1 << 20, Level.EXHAUSTED));
         assertEquals(List.of(1L), plan.segmentIds());
     }
 
@@ -265,10 +263,10 @@ class MergePickerTest {
     void mergePlanFitsFreeSpaceEvenIfNoTombstoneIsDropped() {
         Candidate[] segments = {tombstones(1, 0, 100, 3000, true), tombstones(2, 0, 90, 2900, true)};
         assertEquals(2, next(POLICY, segments).inputs().size());
-        Parameters tight = new Parameters(POLICY, 0, LENGTH, 3100, DiskPressure.OF_PUTS);
+        Parameters tight = new Parameters(POLICY, 0, LENGTH, 3100, Level.LOW);
         assertEquals(
                 1, MergePicker.background(List.of(segments), tight).inputs().size());
-        Parameters tighter = new Parameters(POLICY, 0, LENGTH, 2800, DiskPressure.OF_PUTS);
+        Parameters tighter = new Parameters(POLICY, 0, LENGTH, 2800, Level.LOW);
         assertTrue(MergePicker.background(List.of(segments), tighter).isEmpty());
     }
 
@@ -276,10 +274,10 @@ class MergePickerTest {
     void lowSpacePrefersSegmentsWithLeastLiveData() {
         Candidate[] segments = {segment(1, 4000, 6000), segment(2, 900, 800)};
         assertEquals(1, next(POLICY, segments).segmentIds().get(0));
-        Parameters tight = new Parameters(POLICY, 0, LENGTH, 4000, DiskPressure.OF_PUTS);
+        Parameters tight = new Parameters(POLICY, 0, LENGTH, 4000, Level.LOW);
         assertEquals(
                 List.of(2L), MergePicker.background(List.of(segments), tight).segmentIds());
-        Parameters none = new Parameters(POLICY, 0, LENGTH, 0, DiskPressure.OF_PUTS);
+        Parameters none = new Parameters(POLICY, 0, LENGTH, 0, Level.LOW);
         assertTrue(MergePicker.background(List.of(segments), none).isEmpty());
         assertEquals(
                 List.of(3L),
@@ -303,7 +301,7 @@ class MergePickerTest {
                         random.nextInt(3) == 0 ? random.nextInt(most) : 0,
                         random.nextBoolean()));
             }
-            DiskPressure pressure = DiskPressure.values()[random.nextInt(3)];
+            Level pressure = Level.values()[random.nextInt(3)];
             Parameters parameters =
                     new Parameters(POLICY, 0, LENGTH, random.nextInt(4) == 0 ? 8000 : 1 << 30, pressure);
             simulateMerges(segments, parameters, random, seed);
