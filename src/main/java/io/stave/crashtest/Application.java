@@ -50,13 +50,17 @@ record Application(
         return bytes.toByteArray();
     }
 
-    Stave open(Path directory) {
-        return Stave.open(
-                directory.resolve("store"),
-                configuration.apply(Options.defaults().segmentLength(SEGMENT_LENGTH)));
+    static Path store(Path directory) {
+        return directory.resolve("store");
     }
 
-    Jvm start(Path directory, List<String> agent, WorkloadMain.Mode mode, Rule.Phase armed) throws IOException {
+    Stave open(Path directory) {
+        return Stave.open(
+                store(directory), configuration.apply(Options.defaults().segmentLength(SEGMENT_LENGTH)));
+    }
+
+    Jvm start(Path directory, List<String> agent, WorkloadMain.Mode mode, Rule.Phase armed, Trial trial)
+            throws IOException {
         Files.write(directory.resolve(FILE), serialize());
         // A killed JVM does not delete its temporary files.
         Path temporary = Files.createDirectories(directory.resolve("tmp"));
@@ -65,8 +69,9 @@ record Application(
         // Startup dominates a child's life, and most of what it would compile never runs again.
         options.add("-XX:CompileThresholdScaling=5");
         options.addAll(jvmOptions);
+        CallSite site = trial.site();
         return Jvm.start(
-                List.of(),
+                directory,
                 classPath(),
                 WorkloadMain.class.getName(),
                 options,
@@ -74,7 +79,9 @@ record Application(
                         directory.toString(),
                         mode.name(),
                         armed.name(),
-                        Long.toString(ProcessHandle.current().pid())));
+                        Long.toString(ProcessHandle.current().pid()),
+                        Integer.toString(site == null ? 0 : site.id()),
+                        Integer.toString(site == null ? 0 : trial.hit())));
     }
 
     /** The test's classes, whether its launcher put them on the class path, the module path or in a class loader. */

@@ -1,7 +1,8 @@
 package io.stave.crashtest;
 
+import io.stave.crashtest.CallSite.Call;
+import io.stave.crashtest.Faults.Baseline;
 import io.stave.crashtest.WorkloadJournal.Event;
-import io.stave.crashtest.runner.Fault;
 import io.stave.crashtest.runner.Outcome;
 import io.stave.crashtest.runner.Report;
 import io.stave.crashtest.runner.Rule;
@@ -10,45 +11,54 @@ import io.stave.crashtest.runner.Scratch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of a {@link CrashTest}. A baseline without faults finds the workload's writes and counts how often it reaches
- * each built-in rule, so that no JVM is started for a rule that cannot fire. The faults then run in parallel, and their
- * checks in order on the calling thread.
+ * One run of a {@link CrashTest}. A baseline without faults finds the workload's call sites and the rules that it
+ * reaches. The trials then run in parallel, as the {@link Schedule} orders them, and their checks in the same order on
+ * the calling thread.
  */
 record Campaign(Application application, CrashTest.Check check, Faults faults, long seed) {
 
-    private static final int MAX_COUNTED_HITS = 1000;
     private static final int MAX_CHILDREN = 8;
 
-    /** The call site of each write, and the number of hits of each rule that was counted. */
-    private record Baseline(List<String> writes, Map<Rule, Integer> hits) {}
-
-    /**
-     * Built-in faults start only within {@code budget}; the kills after writes and the application's rules always run.
-     */
-    void run(String test, String selector, Duration budget) throws IOException, InterruptedException {
+    /** Runs all selected faults, or without a selector a sample that ends with the budget or the first failure. */
+    void run(String test, @Nullable String selector, Duration budget) throws IOException, InterruptedException {
         long start = System.nanoTime();
         application.serialize(); // fails before any file is created
         Baseline baseline = baseline();
-        RuleSet rules = faults.with(Faults.writeKills(baseline.writes(), selector, seed));
-        List<Rule> selected = rules.select(selector);
-        Report report = Report.ofApplication(test, selected, seed);
-        Predicate<Rule> skipped = rule -> faults.builtIn().contains(rule)
-                && budget.minusNanos(System.nanoTime() - start).isNegative();
-        inject(faults.byPriority(selected, seed).stream().map(rules::fault).toList(), baseline.hits(), skipped, report);
+        String names = Objects.requireNonNullElse(selector, "");
+        List<Trial> trials = new ArrayList<>(faults.trials(baseline, names, seed));
+        RuleSet rules = faults.rules(trials);
+        List<Rule> selected = rules.select(names);
+        Report report =
+                Report.ofApplication(test, selected.stream().map(rules::fault).toList(), isRunByMaven(), seed);
+        selected.stream()
+                .filter(rule -> !baseline.mayReach(rule))
+                .forEach(rule -> report.add(Outcome.notRun(rules.fault(rule), List.of())));
+        trials.removeIf(trial -> !selected.contains(trial.target()) || !baseline.mayReach(trial.target()));
+
+        Schedule schedule = new Schedule(trials);
+        inject(schedule, report, () -> {
+            if (selector != null) {
+                return schedule.next(true);
+            }
+            boolean withinBudget = Duration.ofNanos(System.nanoTime() - start).compareTo(budget) < 0;
+            return report.failures().isEmpty() ? schedule.next(withinBudget) : null;
+        });
 
         System.out.println(report.render(Duration.ofNanos(System.nanoTime() - start)));
         List<Outcome> failures = report.failures();
@@ -61,21 +71,13 @@ record Campaign(Application application, CrashTest.Check check, Faults faults, l
         }
     }
 
-    private String tracing() {
-        return faults.tracing().stream().map(Rule::text).collect(Collectors.joining());
+    private static boolean isRunByMaven() {
+        return System.getProperty("surefire.test.class.path") != null;
     }
 
     private Baseline baseline() throws IOException, InterruptedException {
-        List<Rule> counted = faults.with(List.of()).targets().stream()
-                .filter(rule ->
-                        rule.phase() == Rule.Phase.WORKLOAD && faults.builtIn().contains(rule))
-                .toList();
-        String counting = counted.stream()
-                .map(rule -> rule.textCounting(MAX_COUNTED_HITS))
-                .collect(Collectors.joining());
         Scratch scratch = Scratch.create("crash-test");
-        WorkloadRunner runner =
-                new WorkloadRunner(this, new Fault("baseline", List.of(), List.of()), scratch, tracing() + counting, 0);
+        WorkloadRunner runner = new WorkloadRunner(this, Trial.BASELINE, scratch);
         runner.inject();
         Outcome outcome = runner.outcome();
         if (!outcome.passed()) {
@@ -83,44 +85,36 @@ record Campaign(Application application, CrashTest.Check check, Faults faults, l
                     + String.join("\n", outcome.problems()).indent(2));
         }
         List<String> writes = runner.events(Event.WROTE);
+        List<CallSite> calls = new ArrayList<>();
+        writes.forEach(frames -> calls.add(new CallSite(Call.WRITE, frames)));
+        runner.events(Event.REPORTED).forEach(frames -> calls.add(new CallSite(Call.DONE, frames)));
         List<String> output = Files.readAllLines(scratch.resolve("child.log"));
         scratch.delete();
         if (writes.isEmpty()) {
             throw new AssertionError("the workload wrote nothing, so the run proves nothing");
         }
         return new Baseline(
-                writes,
-                counted.stream()
+                calls,
+                faults.counted().stream()
                         .collect(Collectors.toMap(
                                 rule -> rule, rule -> Collections.frequency(output, Rule.HIT + rule.name()))));
     }
 
-    private void inject(List<Fault> selected, Map<Rule, Integer> hits, Predicate<Rule> skipped, Report report)
+    private void inject(Schedule schedule, Report report, Supplier<@Nullable Trial> next)
             throws IOException, InterruptedException {
         // One more than there are processors, because children wait for fsyncs.
-        ExecutorService pool = Executors.newFixedThreadPool(
-                Math.min(MAX_CHILDREN, Runtime.getRuntime().availableProcessors() + 1));
+        int children = Math.min(MAX_CHILDREN, Runtime.getRuntime().availableProcessors() + 1);
+        ExecutorService pool = Executors.newFixedThreadPool(children);
         try {
-            List<Future<@Nullable WorkloadRunner>> children = new ArrayList<>();
-            for (Fault fault : selected) {
-                Rule target = fault.targets().get(0);
-                Integer count = hits.get(target);
-                if (count != null && count == 0) {
-                    report.add(Outcome.notRun(fault, List.of()));
+            Deque<Future<WorkloadRunner>> running = new ArrayDeque<>();
+            while (true) {
+                Trial trial = running.size() < children ? next.get() : null;
+                if (trial != null) {
+                    running.add(pool.submit(() -> inject(trial)));
+                } else if (running.isEmpty()) {
+                    return;
                 } else {
-                    children.add(
-                            pool.submit(() -> skipped.test(target) ? null : inject(fault, count == null ? 0 : count)));
-                }
-            }
-            for (Future<@Nullable WorkloadRunner> child : children) {
-                WorkloadRunner runner = child.get();
-                if (runner == null) {
-                    continue;
-                }
-                Outcome outcome = runner.outcome();
-                report.add(outcome);
-                if (outcome.passed() || report.failures().size() > Report.MAX_APPLICATION_FAILURES) {
-                    runner.deleteFiles();
+                    finish(running.remove().get(), schedule, report);
                 }
             }
         } catch (ExecutionException e) {
@@ -131,9 +125,19 @@ record Campaign(Application application, CrashTest.Check check, Faults faults, l
         }
     }
 
-    private WorkloadRunner inject(Fault fault, int hits) throws IOException, InterruptedException {
-        WorkloadRunner runner = new WorkloadRunner(this, fault, Scratch.create("crash-test"), tracing(), hits);
+    private WorkloadRunner inject(Trial trial) throws IOException, InterruptedException {
+        WorkloadRunner runner = new WorkloadRunner(this, trial, Scratch.create("crash-test"));
         runner.inject();
         return runner;
+    }
+
+    private static void finish(WorkloadRunner runner, Schedule schedule, Report report)
+            throws IOException, InterruptedException {
+        Outcome outcome = runner.outcome();
+        report.add(outcome);
+        schedule.finished(runner.trial(), outcome.injected() || !outcome.passed());
+        if (outcome.passed() || report.failures().size() > Report.MAX_APPLICATION_FAILURES) {
+            runner.deleteFiles();
+        }
     }
 }

@@ -7,7 +7,6 @@ import java.io.Serializable;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -27,8 +26,9 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>For each fault, the workload runs on a new store in a child JVM under Byteman; then the store is reopened and
- * checked. The faults are a kill after each write, and kills and I/O failures inside the store. A kill does not lose
- * the page cache, so it cannot show what a power cut does to writes that were not fsynced.
+ * checked. Each line that writes is tried with a kill after the write, a kill while the write is held back, and an I/O
+ * failure. Further kills and I/O failures strike inside the store. A kill does not lose the page cache, so writes that
+ * were not fsynced survive it; {@link #powerCuts} tests those.
  *
  * <p>Call {@link #verify} from a JUnit test. Instances are not thread-safe.
  *
@@ -63,23 +63,21 @@ public final class CrashTest {
     @FunctionalInterface
     public interface Configuration extends UnaryOperator<Options>, Serializable {}
 
-    private static final Duration DEFAULT_BUDGET = Duration.ofSeconds(50);
-
     private final Workload workload;
     private final List<Path> scripts = new ArrayList<>();
     private final List<String> jvmOptions = new ArrayList<>();
     private Configuration configuration = options -> options;
     private Duration timeout = Duration.ofSeconds(30);
+    private Duration budget = Duration.ofSeconds(50);
+    private boolean powerCuts;
     private @Nullable String selector;
+    private @Nullable Long seed;
 
     private CrashTest(Workload workload) {
         this.workload = Objects.requireNonNull(workload, "workload");
     }
 
-    /**
-     * Returns a test of the workload. Unless faults are {@linkplain #only selected}, it starts no further fault inside
-     * the store after 50 seconds, and lists those as not run.
-     */
+    /** Returns a test of the workload. */
     public static CrashTest of(Workload workload) {
         return new CrashTest(workload);
     }
@@ -102,12 +100,52 @@ public final class CrashTest {
         return this;
     }
 
-    /** Sets how long one run of the workload may take before it is reported as hung. The default is 30 seconds. */
+    /**
+     * Limits each run of the workload; the default is 30 seconds. A workload that is idle for this long hangs. One that
+     * is still active may use this much CPU time, and five times as much real time.
+     */
     public CrashTest timeout(Duration timeout) {
         if (timeout.isNegative() || timeout.isZero() || timeout.compareTo(Duration.ofDays(1)) > 0) {
             throw new IllegalArgumentException("the timeout must be positive and at most a day, got " + timeout);
         }
         this.timeout = timeout;
+        return this;
+    }
+
+    /**
+     * Sets the time after which no kind of fault is repeated; the default is 50 seconds. Every kind that the workload
+     * reaches is tried once, however long that takes, so zero gives the smallest run that can pass. The run ends at the
+     * first failure. If faults are {@linkplain #only selected}, they all run instead.
+     *
+     * @since 0.6
+     */
+    public CrashTest budget(Duration budget) {
+        if (budget.isNegative()) {
+            throw new IllegalArgumentException("the budget must not be negative, got " + budget);
+        }
+        this.budget = budget;
+        return this;
+    }
+
+    /**
+     * Also simulates a power cut at each line that reports an operation as done: the child is killed, and its log loses
+     * everything that was not fsynced. Use it if reported operations must survive the loss of the machine.
+     *
+     * @since 0.6
+     */
+    public CrashTest powerCuts() {
+        this.powerCuts = true;
+        return this;
+    }
+
+    /**
+     * Repeats the choices of an earlier run; by default each run has a new seed. The system property
+     * {@code stave.crash.seed} overrides this.
+     *
+     * @since 0.6
+     */
+    public CrashTest seed(long seed) {
+        this.seed = seed;
         return this;
     }
 
@@ -121,11 +159,11 @@ public final class CrashTest {
     }
 
     /**
-     * Runs the workload and the check without a fault, then under each fault, and prints a table of the results. The
-     * system property {@code stave.crash.seed} repeats the choices of an earlier run. Stores that fail are kept under
-     * {@code target/crash}, or {@code stave.crash.dir}.
+     * Runs the workload and the check without a fault, then under each fault, and prints a table of the results. Stores
+     * that fail are kept under {@code target/crash}, or the system property {@code stave.crash.dir}.
      *
-     * @throws AssertionError if the check fails, the workload hangs, throws or writes nothing, or no fault fires
+     * @throws AssertionError if the check fails, the workload hangs, throws or writes nothing, no fault fires, or
+     *     Byteman cannot transform the JDK
      * @throws IllegalArgumentException if the workload is not serializable, a rule is invalid, or a selector matches
      *     nothing
      * @throws IllegalStateException if Byteman is not on the class path, or the thread is interrupted
@@ -134,12 +172,10 @@ public final class CrashTest {
     public void verify(Check check) {
         Objects.requireNonNull(check, "check");
         Application application = new Application(workload, configuration, List.copyOf(jvmOptions), timeout);
-        String selected = System.getProperty("byteman", selector);
-        Duration budget = selected == null ? DEFAULT_BUDGET : ChronoUnit.FOREVER.getDuration();
-        long seed = Long.getLong("stave.crash.seed", System.nanoTime());
+        long chosenSeed = Long.getLong("stave.crash.seed", seed == null ? System.nanoTime() : seed);
         try {
-            new Campaign(application, check, Faults.load(scripts, application.classPath()), seed)
-                    .run(testName(), selected == null ? "" : selected, budget);
+            new Campaign(application, check, Faults.load(scripts, application.classPath(), powerCuts), chosenSeed)
+                    .run(testName(), System.getProperty("byteman", selector), budget);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {

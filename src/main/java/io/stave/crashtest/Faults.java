@@ -3,6 +3,7 @@ package io.stave.crashtest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.stave.crashtest.runner.Byteman;
+import io.stave.crashtest.runner.Fault;
 import io.stave.crashtest.runner.Rule;
 import io.stave.crashtest.runner.RuleSet;
 import java.io.IOException;
@@ -16,28 +17,40 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The rules of a crash test.
+ * The rules of a crash test, and the trials that they yield for a workload.
  *
- * @param tracing the rules that every child runs under
+ * @param tracing the rules that follow the workload
+ * @param templates the rules of the faults that are aimed at call sites
  * @param builtIn the kills and I/O failures of Stave's own suite
  * @param custom the application's rules
  */
-record Faults(List<Rule> tracing, List<Rule> builtIn, List<Rule> custom) {
+record Faults(List<Rule> tracing, Map<SiteFault, Rule> templates, List<Rule> builtIn, List<Rule> custom) {
 
-    /** Matches the name of a kill after a write, and captures the write's number. */
-    static final Pattern AFTER_WRITE = Pattern.compile("after write ([1-9]\\d{0,8})");
+    /** The application cannot react to a kill, so all kills inside the store are one kind of fault. */
+    private static final String KILL_INSIDE_STORE = "kill inside the store";
 
-    static final int MAX_WRITE_KILLS = 16;
+    private static final int MAX_COUNTED_HITS = 1000;
 
-    private static final Pattern SOURCE_LINE = Pattern.compile("\\((.*)\\)");
+    /**
+     * What the workload does without faults.
+     *
+     * @param calls the site of each write, in order, and of each call of {@code done}, in order
+     * @param hits how often it reaches each of the {@linkplain #counted counted} rules
+     */
+    record Baseline(List<CallSite> calls, Map<Rule, Integer> hits) {
 
-    static Faults load(List<Path> scripts, String classPath) throws IOException, InterruptedException {
+        boolean mayReach(Rule rule) {
+            return hits.getOrDefault(rule, 1) > 0;
+        }
+    }
+
+    static Faults load(List<Path> scripts, String classPath, boolean powerCuts)
+            throws IOException, InterruptedException {
         List<Rule> custom = new ArrayList<>();
         for (Path script : scripts) {
             custom.addAll(Rule.parse(script, Files.readString(script)));
@@ -47,8 +60,15 @@ record Faults(List<Rule> tracing, List<Rule> builtIn, List<Rule> custom) {
                 throw rule.invalid(error);
             });
         }
-        return new Faults(
-                resources("trace.btm"), resources("/io/stave/crash/kill.btm", "/io/stave/crash/fail.btm"), custom);
+        RuleSet sites = new RuleSet(resources("sites.btm"));
+        Map<SiteFault, Rule> templates = new LinkedHashMap<>();
+        for (SiteFault fault : SiteFault.values()) {
+            if (powerCuts || fault != SiteFault.POWER_CUT) {
+                templates.put(fault, sites.select(fault.template).get(0));
+            }
+        }
+        List<Rule> builtIn = resources("/io/stave/crash/kill.btm", "/io/stave/crash/fail.btm");
+        return new Faults(resources("trace.btm"), templates, builtIn, custom);
     }
 
     private static List<Rule> resources(String... names) throws IOException {
@@ -61,57 +81,100 @@ record Faults(List<Rule> tracing, List<Rule> builtIn, List<Rule> custom) {
         return rules;
     }
 
-    /** Puts the built-in kills last, since an application cannot react to them, and varies their order by seed. */
-    List<Rule> byPriority(List<Rule> rules, long seed) {
-        List<Rule> kills = new ArrayList<>(rules);
-        kills.removeIf(rule -> rule.kind() != Rule.Kind.KILL || !builtIn.contains(rule));
-        Collections.shuffle(kills, new Random(seed));
-        return Stream.concat(rules.stream().filter(rule -> !kills.contains(rule)), kills.stream())
-                .toList();
+    /** The rules whose hits the baseline counts, so that no JVM is started for one that cannot fire. */
+    List<Rule> counted() {
+        return new RuleSet(builtIn)
+                .targets().stream()
+                        .filter(rule -> rule.phase() == Rule.Phase.WORKLOAD)
+                        .toList();
     }
 
-    /** All faults, those that are easiest to diagnose first. */
-    RuleSet with(List<Rule> writeKills) {
-        return new RuleSet(
-                Stream.of(writeKills, custom, builtIn).flatMap(List::stream).toList());
+    /** The script that a trial needs in addition to its fault. Each rule adds to the child's startup time. */
+    String instrumentation(Trial trial) {
+        Stream<String> tracers = tracing.stream()
+                .filter(rule -> !rule.name().startsWith("trace failure:")
+                        || trial.fault().is(Rule.Kind.FAILURE))
+                .filter(rule -> !rule.name().startsWith("trace fsync:") || trial.cutsPower())
+                .map(Rule::textUnreported);
+        Stream<String> counters = trial.equals(Trial.BASELINE)
+                ? counted().stream().map(rule -> rule.textCounting(MAX_COUNTED_HITS))
+                : Stream.of();
+        return Stream.concat(tracers, counters).collect(Collectors.joining());
     }
 
     /**
-     * Returns a kill after each write, or after a sample that covers as many call sites as it can.
+     * Returns all trials, those that are easiest to diagnose first.
      *
-     * @param callSites the call site of each write, in order
-     * @param selector may name further writes
+     * @param selector may name further calls to aim at
      */
-    static List<Rule> writeKills(List<String> callSites, String selector, long seed) {
-        List<Integer> shuffled = new ArrayList<>(
-                IntStream.rangeClosed(1, callSites.size()).boxed().toList());
+    List<Trial> trials(Baseline baseline, String selector, long seed) {
+        List<Trial> trials = new ArrayList<>();
+        templates.forEach((fault, template) -> {
+            List<CallSite> calls = baseline.calls().stream()
+                    .filter(site -> site.call() == fault.call)
+                    .toList();
+            sample(fault, calls, selector, seed).forEach(number -> trials.add(aimed(fault, template, calls, number)));
+        });
+        RuleSet rules =
+                new RuleSet(Stream.concat(custom.stream(), builtIn.stream()).toList());
+        List<Trial> kills = new ArrayList<>();
+        for (Rule rule : rules.targets()) {
+            // Avoids the last hits, whose number depends on the timing of background threads.
+            int hits = baseline.hits().getOrDefault(rule, 0);
+            int hit = hits == 0 ? 0 : 1 + new Random(seed ^ rule.name().hashCode()).nextInt(Math.max(1, hits * 3 / 4));
+            if (rule.kind() == Rule.Kind.KILL && builtIn.contains(rule)) {
+                kills.add(new Trial(rules.fault(rule), KILL_INSIDE_STORE, null, hit));
+            } else {
+                trials.add(new Trial(rules.fault(rule), rule.name(), null, hit));
+            }
+        }
+        Collections.shuffle(kills, new Random(seed));
+        trials.addAll(kills);
+        return trials;
+    }
+
+    /** The rules of the trials and their companions: those aimed at call sites, then the scripts' in their order. */
+    RuleSet rules(List<Trial> trials) {
+        Stream<Rule> aimed =
+                trials.stream().filter(trial -> trial.site() != null).map(Trial::target);
+        return new RuleSet(Stream.of(aimed, custom.stream(), builtIn.stream())
+                .flatMap(rules -> rules)
+                .toList());
+    }
+
+    /** Returns the numbers of the calls to aim at: one from each site, more up to the sample size, and those named. */
+    private static List<Integer> sample(SiteFault fault, List<CallSite> calls, String selector, long seed) {
+        List<Integer> shuffled =
+                new ArrayList<>(IntStream.rangeClosed(1, calls.size()).boxed().toList());
         Collections.shuffle(shuffled, new Random(seed));
-        Map<String, Integer> onePerSite = new LinkedHashMap<>();
-        shuffled.forEach(write -> onePerSite.putIfAbsent(callSites.get(write - 1), write));
+        Map<CallSite, Integer> onePerSite = new LinkedHashMap<>();
+        shuffled.forEach(number -> onePerSite.putIfAbsent(calls.get(number - 1), number));
         Stream<Integer> sample = Stream.concat(onePerSite.values().stream(), shuffled.stream())
                 .distinct()
-                .limit(MAX_WRITE_KILLS);
-        Stream<Integer> named = AFTER_WRITE
+                .limit(Math.max(fault.sample, onePerSite.size()));
+        Stream<Integer> named = fault.names()
                 .matcher(selector)
                 .results()
                 .map(name -> Integer.valueOf(name.group(1)))
-                .filter(write -> write <= callSites.size());
-        return Stream.concat(sample, named)
-                .distinct()
-                .sorted()
-                .map(write -> killAfter(write, callSites.get(write - 1)))
-                .toList();
+                .filter(number -> number <= calls.size());
+        return Stream.concat(sample, named).distinct().sorted().toList();
     }
 
-    /** The rule syncs first, because an asynchronous write may still be queued. */
-    private static Rule killAfter(int write, String callSite) {
-        Matcher line = SOURCE_LINE.matcher(callSite);
-        return new Rule(
+    private static Trial aimed(SiteFault fault, Rule template, List<CallSite> calls, int number) {
+        CallSite site = calls.get(number - 1);
+        List<Rule.Setting> settings = new ArrayList<>(template.settings());
+        settings.add(new Rule.Setting("where", site.line()));
+        Rule rule = new Rule(
                 Path.of("writes"),
-                "after write " + write,
-                List.of(new Rule.Setting("where", line.find() ? line.group(1) : "?")),
-                "CLASS " + WriteTracer.class.getName() + "\nMETHOD afterWrite\n",
-                "$1 == " + write,
-                "$0.store.sync(); killJVM()");
+                fault.faultName(number),
+                settings,
+                template.header(),
+                template.condition(),
+                template.action());
+        return new Trial(
+                new Fault(rule.name(), List.of(rule), List.of()),
+                fault.template + site.frames(),
+                site,
+                Collections.frequency(calls.subList(0, number), site));
     }
 }

@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * What a child JVM has done so far. Each event is one line, handed to the operating system before the thread continues,
@@ -20,14 +21,20 @@ final class WorkloadJournal {
         WRITING,
         /** A write from this call site has returned. */
         WROTE,
+        /** The store has failed a write or a sync from this call site. */
+        FAILED,
         /** The workload has reported this operation. */
         DONE,
+        /** The workload has reported an operation from this call site. */
+        REPORTED,
+        /** A segment of the log is durable up to an offset; see {@link PowerCut}. */
+        SYNCED,
         /** A thread has ended with this exception, which stems from the store. */
         STORE_THREW,
         /** A thread has ended with any other exception. */
         THREW,
-        /** The timeout has expired, with the threads at these places. */
-        HUNG,
+        /** The {@link Watchdog} has given up, for this reason. */
+        TIMED_OUT,
         /** The workload has called {@code System.exit} from this place. */
         EXITED,
         /** The child has run to its end. */
@@ -39,6 +46,8 @@ final class WorkloadJournal {
     // Not a channel, which interrupts would close and rules would fail. Open until the JVM halts.
     private final FileOutputStream out;
 
+    private final AtomicLong events = new AtomicLong();
+
     private WorkloadJournal(FileOutputStream out) {
         this.out = out;
     }
@@ -48,12 +57,18 @@ final class WorkloadJournal {
     }
 
     synchronized void add(Event event, String text) {
+        events.incrementAndGet();
         String escaped = text.replace("\\", "\\\\").replace("\n", "\\n").replace("\r", "\\r");
         try {
             out.write((event.name() + ' ' + escaped + '\n').getBytes(UTF_8));
         } catch (IOException e) {
             throw new UncheckedIOException("cannot write the crash test's journal", e);
         }
+    }
+
+    /** The number of events that this JVM has added. */
+    long events() {
+        return events.get();
     }
 
     /** Returns the texts of one kind of event, in order. An unterminated last line is ignored. */

@@ -10,6 +10,7 @@ import io.stave.crashtest.runner.Runner;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -29,17 +30,27 @@ final class WorkloadMain {
         REOPEN
     }
 
-    private static final int WATCHDOG_MILLIS = 100;
+    /** Long enough to measure CPU time, which the operating system counts in steps of 10 ms or more. */
+    private static final int WATCHDOG_MILLIS = 500;
+
+    /** Added to the timeout while the store opens, which is mostly class loading. */
+    private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(10);
 
     private final Application application;
     private final WorkloadJournal journal;
+
+    /** Whether the store is open. The timeout starts anew then, so that it does not include the kit's own startup. */
+    private volatile boolean opened;
 
     private WorkloadMain(Application application, WorkloadJournal journal) {
         this.application = application;
         this.journal = journal;
     }
 
-    /** Arguments: the directory, the {@link Mode}, the phase in which to arm the rules, and the parent's process id. */
+    /**
+     * Arguments: the directory, the {@link Mode}, the phase in which to arm the rules, the parent's process id, and the
+     * id of the targeted {@link CallSite} with the hit on it, which is 0 if there is no target.
+     */
     public static void main(String[] arguments) throws IOException, ClassNotFoundException {
         Path directory = Path.of(arguments[0]);
         WorkloadMain child = new WorkloadMain(Application.read(directory), WorkloadJournal.append(directory));
@@ -50,22 +61,26 @@ final class WorkloadMain {
         Thread.setDefaultUncaughtExceptionHandler((thread, e) -> child.threw(e));
         new Thread(() -> child.watch(Long.parseLong(arguments[3])), "crash-test-watchdog").start();
         try {
-            child.run(directory, Mode.valueOf(arguments[1]), Rule.Phase.valueOf(arguments[2]));
+            WriteTracer.Target target =
+                    new WriteTracer.Target(Integer.parseInt(arguments[4]), Integer.parseInt(arguments[5]));
+            child.run(directory, Mode.valueOf(arguments[1]), Rule.Phase.valueOf(arguments[2]), target);
         } catch (Throwable e) {
             child.threw(e);
         }
         child.halt(Event.FINISHED, "");
     }
 
-    private void run(Path directory, Mode mode, Rule.Phase armed) throws Exception {
+    private void run(Path directory, Mode mode, Rule.Phase armed, WriteTracer.Target target) throws Exception {
         arm(armed == Rule.Phase.CREATE || armed == Rule.Phase.RECOVERY);
         try (Stave store = application.open(directory)) {
+            opened = true;
             if (mode == Mode.REOPEN) {
                 return;
             }
-            WriteTracer.install(store, journal, mode == Mode.RUN);
+            // A merge waits for earlier writes and fsyncs them, which would hide what a targeted fault looks for.
+            WriteTracer tracer = WriteTracer.install(store, journal, target, mode == Mode.RUN && target.hit() == 0);
             arm(armed == Rule.Phase.WORKLOAD);
-            application.workload().run(store, operation -> journal.add(Event.DONE, operation));
+            application.workload().run(store, tracer::done);
             if (mode == Mode.ABANDON) {
                 halt(Event.FINISHED, "");
             }
@@ -99,22 +114,38 @@ final class WorkloadMain {
 
     /** Polls, because a thread that blocks on standard input would delay every halt by 300 ms. */
     private void watch(long parent) {
-        long deadline = System.nanoTime() + application.timeout().toNanos();
-        while (System.nanoTime() - deadline < 0
-                && ProcessHandle.current()
-                        .parent()
-                        .filter(process -> process.pid() == parent)
-                        .isPresent()) {
+        Watchdog watchdog = new Watchdog(application.timeout().plus(OPEN_TIMEOUT), sample());
+        boolean restarted = false;
+        String verdict = null;
+        while (verdict == null) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(WATCHDOG_MILLIS));
+            if (opened && !restarted) {
+                restarted = true;
+                watchdog = new Watchdog(application.timeout(), sample());
+            } else {
+                verdict = isChildOf(parent) ? watchdog.check(sample()) : "the test's JVM has exited";
+            }
         }
-        StringBuilder stacks = new StringBuilder();
+        StringBuilder stacks = new StringBuilder(verdict);
         Thread.getAllStackTraces().forEach((thread, frames) -> {
             if (!thread.isDaemon() && !thread.equals(Thread.currentThread())) {
                 stacks.append("\nthread ").append(thread.getName());
                 Arrays.stream(frames).forEach(frame -> stacks.append("\n\tat ").append(frame));
             }
         });
-        halt(Event.HUNG, stacks.toString());
+        halt(Event.TIMED_OUT, stacks.toString());
+    }
+
+    private static boolean isChildOf(long parent) {
+        return ProcessHandle.current()
+                .parent()
+                .filter(process -> process.pid() == parent)
+                .isPresent();
+    }
+
+    private Watchdog.Sample sample() {
+        Duration cpu = ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO);
+        return new Watchdog.Sample(System.nanoTime(), cpu.toNanos(), journal.events());
     }
 
     private void halt(Event event, String text) {

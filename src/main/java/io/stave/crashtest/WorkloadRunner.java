@@ -3,7 +3,6 @@ package io.stave.crashtest;
 import io.stave.Stave;
 import io.stave.crashtest.WorkloadJournal.Event;
 import io.stave.crashtest.WorkloadMain.Mode;
-import io.stave.crashtest.runner.Fault;
 import io.stave.crashtest.runner.Jvm;
 import io.stave.crashtest.runner.Rule;
 import io.stave.crashtest.runner.Runner;
@@ -11,7 +10,6 @@ import io.stave.crashtest.runner.Scratch;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.regex.Matcher;
 
 /** Runs an application's workload under one fault, and then its check. */
 final class WorkloadRunner extends Runner {
@@ -22,57 +20,59 @@ final class WorkloadRunner extends Runner {
     private static final int MAX_OUTPUT_LINES = 40;
 
     private final Campaign campaign;
-    private final String instrumentation;
-    private final int hits;
+    private final Trial trial;
     private long acknowledged;
 
-    /**
-     * Creates a runner.
-     *
-     * @param instrumentation script text to load in addition to the fault
-     * @param hits how often the workload is known to reach the fault; 0 to go by the rule's settings
-     */
-    WorkloadRunner(Campaign campaign, Fault fault, Scratch scratch, String instrumentation, int hits) {
-        super(fault, scratch, campaign.seed());
+    WorkloadRunner(Campaign campaign, Trial trial, Scratch scratch) {
+        super(trial.fault(), scratch, campaign.seed());
         this.campaign = campaign;
-        this.instrumentation = instrumentation;
-        this.hits = hits;
+        this.trial = trial;
+    }
+
+    Trial trial() {
+        return trial;
     }
 
     @Override
     protected String script() {
-        return instrumentation + super.script();
+        return campaign.faults().instrumentation(trial) + super.script();
     }
 
-    /** Avoids the last hits, whose number depends on the timing of background threads. */
     @Override
     protected int hit(Rule rule) {
-        return hits == 0 ? super.hit(rule) : 1 + random.nextInt(Math.max(1, hits * 3 / 4));
+        if (trial.site() != null) {
+            return 1; // the tracer counts the calls, and lets only the target reach the rule
+        }
+        return trial.hit() == 0 ? super.hit(rule) : trial.hit();
     }
 
     @Override
     protected Jvm start(List<String> agent) throws IOException, InterruptedException {
         Application application = campaign.application();
         if (fault.phase() != Rule.Phase.RECOVERY) {
-            return application.start(scratch.path(), agent, Mode.RUN, fault.phase());
+            return application.start(scratch.path(), agent, Mode.RUN, fault.phase(), trial);
         }
         // This child never closes the store, so its rules are never armed.
-        try (Jvm crashing = application.start(scratch.path(), agent, Mode.ABANDON, Rule.Phase.CLOSE)) {
+        try (Jvm crashing = application.start(scratch.path(), agent, Mode.ABANDON, Rule.Phase.CLOSE, trial)) {
             drive(crashing);
         }
-        return application.start(scratch.path(), agent, Mode.REOPEN, fault.phase());
+        return application.start(scratch.path(), agent, Mode.REOPEN, fault.phase(), trial);
     }
 
     @Override
     protected void drive(Jvm child) throws IOException, InterruptedException {
         Duration timeout = campaign.application().timeout();
-        int exit = child.join(timeout.plus(STARTUP_TIMEOUT));
+        int exit = child.join(timeout.multipliedBy(2 * Watchdog.MAX_TIMEOUTS).plus(STARTUP_TIMEOUT));
         acknowledged = events(Event.WROTE).size();
         boolean injected = fault.targets().stream().anyMatch(rule -> hasFired(child, rule));
-        List<String> hung = events(Event.HUNG);
-        if (!hung.isEmpty()) {
-            throw new AssertionError("the workload hangs: it did not finish within " + timeout.toMillis() + " ms"
-                    + hung.get(0) + '\n' + lastWrite());
+        List<String> timedOut = events(Event.TIMED_OUT);
+        if (!timedOut.isEmpty()) {
+            throw new AssertionError(timedOut.get(0) + '\n' + blame(injected));
+        }
+        if (injected && needsJdkRules() && fault.companions().stream().noneMatch(rule -> hasFired(child, rule))) {
+            throw new AssertionError(
+                    "the fault was reached but not injected: Byteman did not transform the classes of JDK "
+                            + Runtime.version() + "; use a newer Byteman or an older JDK");
         }
         boolean storeMayThrow = injected && fault.is(Rule.Kind.FAILURE);
         if (!storeMayThrow) {
@@ -86,6 +86,13 @@ final class WorkloadRunner extends Runner {
             problems.add("the child JVM exited with " + exit + " before the workload had finished:"
                     + String.join("", events(Event.EXITED)) + '\n' + lastOutput(child));
         }
+    }
+
+    /** The companions of the built-in rules fail calls inside the JDK. Windows does its I/O in other classes. */
+    private boolean needsJdkRules() {
+        return !fault.companions().isEmpty()
+                && campaign.faults().builtIn().containsAll(fault.rules())
+                && !System.getProperty("os.name", "").startsWith("Windows");
     }
 
     private static String lastOutput(Jvm child) {
@@ -104,6 +111,9 @@ final class WorkloadRunner extends Runner {
     @Override
     protected void verify() throws IOException, InterruptedException {
         if (problems.isEmpty()) {
+            if (trial.cutsPower() && !fired.isEmpty()) {
+                PowerCut.discardUnsynced(Application.store(scratch.path()), events(Event.SYNCED));
+            }
             List<String> done = events(Event.DONE);
             try (Stave store = campaign.application().open(scratch.path())) {
                 try {
@@ -116,17 +126,12 @@ final class WorkloadRunner extends Runner {
             }
         }
         if (!problems.isEmpty()) {
-            problems.add(lastWrite());
+            problems.add(blame(!fired.isEmpty()));
         }
     }
 
-    private String lastWrite() throws IOException {
-        Matcher kill = Faults.AFTER_WRITE.matcher(fault.name());
-        if (kill.matches() && !fired.isEmpty()) {
-            return "killed after the write" + events(Event.WROTE).get(Integer.parseInt(kill.group(1)) - 1);
-        }
-        List<String> begun = events(Event.WRITING);
-        return begun.isEmpty() ? "no write had begun" : "the last write began" + begun.get(begun.size() - 1);
+    private String blame(boolean injected) throws IOException {
+        return Blame.describe(trial, injected, events(Event.WRITING), events(Event.FAILED));
     }
 
     @Override

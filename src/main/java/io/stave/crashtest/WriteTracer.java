@@ -2,54 +2,145 @@ package io.stave.crashtest;
 
 import io.stave.Stave;
 import io.stave.StaveException;
+import io.stave.StoreFailedException;
+import io.stave.StoreFullException;
+import io.stave.StoreIOException;
+import io.stave.crashtest.CallSite.Call;
 import io.stave.crashtest.WorkloadJournal.Event;
-import java.util.stream.Collectors;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the workload's writes in a child JVM, called by the rules of {@code trace.btm}. It journals their call sites,
- * and merges between them so that a small workload reaches the faults in rolls, seals and merges.
+ * Follows the workload in a child JVM, called by the rules of {@code trace.btm} and {@code sites.btm}. It journals the
+ * call sites of writes, and recognizes the call that a {@link SiteFault} is aimed at. For other faults it merges
+ * between writes, so that a small workload reaches the rules in rolls, seals and merges.
  */
 final class WriteTracer {
 
-    /** The innermost frame is often a shared helper, which does not identify the write. */
-    private static final int CALL_SITE_FRAMES = 3;
+    /** The {@code hit}th call from the site with the given id. No call is the 0th. */
+    record Target(int site, int hit) {}
+
+    /** A write that has joined a group. */
+    private record Write(CallSite site, long sequence, Thread thread) {}
+
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    /** The workload is waiting for a held write if it has not run during this many polls. */
+    private static final int IDLE_POLLS = 25;
+
+    /** Ends a hold if the workload spins, or blocks in native code. */
+    private static final int MAX_POLLS = 300;
 
     private static final ThreadLocal<Boolean> MERGING = ThreadLocal.withInitial(() -> false);
+    private static final ThreadLocal<@Nullable Write> CURRENT_WRITE = new ThreadLocal<>();
 
     private static volatile @Nullable WriteTracer installed;
 
     private final Stave store;
     private final WorkloadJournal journal;
+    private final Target target;
+    private final Thread workload = Thread.currentThread();
+
+    private volatile @Nullable Write targetWrite;
 
     // Guarded by this.
+    private int targetHits;
     private int writes;
     private long nextMerge;
 
-    private WriteTracer(Stave store, WorkloadJournal journal, boolean merges) {
+    private WriteTracer(Stave store, WorkloadJournal journal, Target target, boolean merges) {
         this.store = store;
         this.journal = journal;
+        this.target = target;
         this.nextMerge = merges ? 1 : Long.MAX_VALUE;
     }
 
-    static void install(Stave store, WorkloadJournal journal, boolean merges) {
-        installed = new WriteTracer(store, journal, merges);
+    /** Starts to trace. Call it on the thread that runs the workload. */
+    static WriteTracer install(Stave store, WorkloadJournal journal, Target target, boolean merges) {
+        WriteTracer tracer = new WriteTracer(store, journal, target, merges);
+        installed = tracer;
+        return tracer;
     }
 
-    static void writing() {
+    /** Receives the operations that the workload reports. */
+    void done(String operation) {
+        CallSite site = CallSite.current(Call.DONE);
+        journal.add(Event.DONE, operation);
+        journal.add(Event.REPORTED, site.frames());
+        if (isTarget(site)) {
+            afterTarget();
+        }
+    }
+
+    static void writingBlob() {
         WriteTracer tracer = installed;
         if (tracer != null) {
-            tracer.journal.add(Event.WRITING, callSite());
+            tracer.journal.add(Event.WRITING, CallSite.current(Call.WRITE).frames());
+        }
+    }
+
+    /** Called under the write queue's lock, so before any thread can commit the write. */
+    static void joined(long sequence) {
+        WriteTracer tracer = installed;
+        if (tracer != null) {
+            Write write = new Write(CallSite.current(Call.WRITE), sequence, Thread.currentThread());
+            tracer.journal.add(Event.WRITING, write.site.frames());
+            CURRENT_WRITE.set(write);
+            if (tracer.isTarget(write.site)) {
+                tracer.targetWrite = write;
+            }
         }
     }
 
     static void wrote() {
         WriteTracer tracer = installed;
+        Write write = tracer == null ? null : CURRENT_WRITE.get();
+        if (tracer == null || write == null) {
+            return;
+        }
+        tracer.journal.add(Event.WROTE, write.site.frames());
+        Write targeted = tracer.targetWrite;
+        if (targeted != null && targeted.sequence == write.sequence) {
+            tracer.afterTarget();
+        }
+        if (tracer.isMergeDue()) {
+            tracer.merge();
+        }
+    }
+
+    static void wroteAsync(CompletableFuture<?> future) {
+        WriteTracer tracer = installed;
+        Write write = tracer == null ? null : CURRENT_WRITE.get();
+        if (tracer != null && write != null) {
+            CompletableFuture<?> unused = future.whenComplete((result, failure) -> {
+                if (isFault(failure)) {
+                    tracer.journal.add(Event.FAILED, write.site.frames());
+                }
+            });
+        }
+        wrote();
+    }
+
+    static void failed(Throwable failure) {
+        WriteTracer tracer = installed;
+        if (tracer != null && !isMerging() && isFault(failure)) {
+            tracer.journal.add(Event.FAILED, CallSite.current(Call.WRITE).frames());
+        }
+    }
+
+    /** Excludes what a healthy store throws too, such as a rejection for lack of room in its queue. */
+    private static boolean isFault(@Nullable Throwable failure) {
+        return failure instanceof StoreIOException
+                || failure instanceof StoreFullException
+                || failure instanceof StoreFailedException;
+    }
+
+    static void synced(String segment, long length) {
+        WriteTracer tracer = installed;
         if (tracer != null) {
-            tracer.afterWrite(tracer.count(callSite()));
-            if (tracer.isMergeDue()) {
-                tracer.merge();
-            }
+            tracer.journal.add(Event.SYNCED, PowerCut.entry(segment, length));
         }
     }
 
@@ -57,17 +148,44 @@ final class WriteTracer {
         return MERGING.get();
     }
 
-    private synchronized int count(String callSite) {
-        journal.add(Event.WROTE, callSite);
-        return ++writes;
+    /** Whether a group that ends with the given sequence contains the target, or follows it. */
+    static boolean hasReachedTarget(long lastSequence) {
+        WriteTracer tracer = installed;
+        Write write = tracer == null ? null : tracer.targetWrite;
+        return write != null && write.sequence <= lastSequence;
     }
 
-    /** The injection point of the "after write" rules. */
-    void afterWrite(int number) {}
+    /**
+     * Stalls the commit of the target until the workload stops running. By then it has reported every operation that it
+     * would report without waiting for the write. The states of threads do not depend on how busy the machine is.
+     */
+    static void holdBack() {
+        WriteTracer tracer = installed;
+        Write write = tracer == null ? null : tracer.targetWrite;
+        if (tracer == null || write == null) {
+            return;
+        }
+        boolean unused = Thread.interrupted(); // parking would not wait, and the JVM is about to be killed
+        for (int polls = 0, idle = 0; polls < MAX_POLLS && idle < IDLE_POLLS; polls++) {
+            LockSupport.parkNanos(POLL_NANOS);
+            idle = isRunning(tracer.workload) || isRunning(write.thread) ? 0 : idle + 1;
+        }
+    }
+
+    private static boolean isRunning(Thread thread) {
+        return !thread.equals(Thread.currentThread()) && thread.getState() == Thread.State.RUNNABLE;
+    }
+
+    private synchronized boolean isTarget(CallSite site) {
+        return site.id() == target.site && ++targetHits == target.hit;
+    }
+
+    /** The injection point of the faults that follow the target. */
+    void afterTarget() {}
 
     /** Due after writes 1, 4, 13, 40 and so on, which keeps the total cost linear. */
     private synchronized boolean isMergeDue() {
-        if (writes < nextMerge) {
+        if (++writes < nextMerge) {
             return false;
         }
         nextMerge = 3L * writes + 1;
@@ -84,21 +202,5 @@ final class WriteTracer {
         } finally {
             MERGING.remove();
         }
-    }
-
-    /** The application's innermost frames, one per line. */
-    private static String callSite() {
-        return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
-                .walk(frames -> frames.filter(frame -> isApplication(frame.getDeclaringClass()))
-                        .limit(CALL_SITE_FRAMES)
-                        .map(frame -> "\n\tat " + frame)
-                        .collect(Collectors.joining()));
-    }
-
-    private static boolean isApplication(Class<?> type) {
-        String name = type.getName();
-        boolean stave = type.getProtectionDomain().equals(Stave.class.getProtectionDomain())
-                || name.startsWith("io.stave.crashtest.");
-        return !stave && !type.getModule().isNamed() && !name.startsWith("org.jboss.byteman.");
     }
 }

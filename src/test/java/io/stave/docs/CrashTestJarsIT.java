@@ -44,8 +44,7 @@ class CrashTestJarsIT {
         long line = example.substring(0, example.indexOf(".put(")).lines().count();
         assertTrue(
                 output.matches("(?s).*killed after the write\\s+at \\S+\\(OrdersTest.java:" + line + "\\).*"), output);
-        assertTrue(
-                output.contains("mvn test -Dtest='OrdersTest#everyOrderIsIndexed' -Dbyteman='after write 1'"), output);
+        assertTrue(output.contains("repeat with: .only(\"after write 1\").seed("), output);
         String kept = output.replaceFirst("(?s).*? are in ([^\n]+).*", "$1");
         assertTrue(Files.exists(Path.of(kept, "store", "MANIFEST")), output);
     }

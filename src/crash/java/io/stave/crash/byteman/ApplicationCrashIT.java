@@ -137,29 +137,42 @@ class ApplicationCrashIT {
         assertFinds("FAILED after write 1", failure(test.only("after write 1"), ApplicationCrashIT::bothOrNeither));
     }
 
+    private static void putIgnoringFailure(Stave store, String key) {
+        try {
+            strings(store).put(key, "1");
+        } catch (StaveException e) {
+            // The bug.
+        }
+    }
+
     @Test
-    void swallowedStoreExceptionIsFound() {
+    void failureInsideTheStoreNamesTheWriteThatFailed() {
         CrashTest test = CrashTest.of((store, done) -> {
             // Enough puts that the fault strikes one of them, and not the sync marker or the close after the last.
             for (int i = 0; i < 20; i++) {
-                try {
-                    strings(store).put("key " + i, "1");
-                } catch (StaveException e) {
-                    // The bug.
-                }
+                putIgnoringFailure(store, "key " + i);
                 done.accept("key " + i);
             }
+            strings(store).put("last", "1");
         });
         assertFinds(
-                "(?s)FAILED group commit.*the last write began\\s+at [^\n]*swallowedStoreException",
+                "(?s)FAILED group commit.*the first write that failed began\\s+at [^\n]*putIgnoringFailure",
                 failure(
                         test.only("leader throws"),
-                        (store, done) -> assertEquals(done.size(), store.stats().keys())));
+                        (store, done) -> assertEquals("1", strings(store).get("last"))));
+    }
+
+    @Test
+    void ruleThatBytemanCannotApplyToTheJdkFailsTheTest() {
+        CrashTest test = CrashTest.of(ApplicationCrashIT::pair)
+                .jvmOptions("-Dorg.jboss.byteman.skip.override.rules")
+                .only("after write 2,write fails: segment");
+        assertFinds("Byteman did not transform the classes of JDK", failure(test, ANYTHING));
     }
 
     @Test
     void ruleForAnApplicationClassFiresAndAStaleOneIsRejected() throws IOException {
-        String rule = "RULE mine\nCLASS " + getClass().getName()
+        String rule = "RULE mine\nCLASS " + getClass().getSimpleName()
                 + "\nMETHOD %s\nAFTER CALL put\nIF TRUE\nDO killJVM()\nENDRULE\n";
         Path script = Files.writeString(directory.resolve("mine.btm"), rule.formatted("pair"));
         CrashTest test = CrashTest.of(ApplicationCrashIT::pair).rules(script).only("mine.btm");

@@ -5,9 +5,11 @@ import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -15,6 +17,10 @@ import java.util.stream.Collectors;
 public final class Byteman {
 
     private static final String SCRIPT = "rules.btm";
+    private static final String MISMATCH = "the rule does not compile or matches no code:";
+
+    /** Matches a rule that applies to subtypes. */
+    private static final Pattern INHERITED = Pattern.compile("(?m)^\\s*(INTERFACE|CLASS\\s*\\^)");
 
     private Byteman() {}
 
@@ -44,9 +50,14 @@ public final class Byteman {
         Path agent = jar();
         // Rules on JDK classes need Byteman on the boot class path. The script is found there too, because the
         // agent's arguments cannot hold a path with a comma.
-        return List.of(
+        List<String> options = new ArrayList<>(List.of(
                 "-Xbootclasspath/a:" + agent + File.pathSeparator + scratch,
-                "-javaagent:" + agent + "=resourcescript:" + SCRIPT);
+                "-javaagent:" + agent + "=resourcescript:" + SCRIPT));
+        if (!INHERITED.matcher(script).find()) {
+            // Otherwise the agent reads and parses the superclasses of every class that is loaded.
+            options.add("-Dorg.jboss.byteman.skip.override.rules");
+        }
+        return options;
     }
 
     /**
@@ -58,19 +69,44 @@ public final class Byteman {
         Map<Rule, String> errors = new LinkedHashMap<>();
         Scratch scratch = Scratch.create("rules");
         try {
-            typeCheck(rules, scratch.resolve(SCRIPT), classPath, errors);
+            Map<Boolean, List<Rule>> qualified = rules.stream()
+                    .collect(Collectors.partitioningBy(
+                            rule -> rule.unqualifiedClass().isEmpty()));
+            typeCheck(qualified.getOrDefault(true, List.of()), scratch, classPath, errors);
+            for (Rule rule : qualified.getOrDefault(false, List.of())) {
+                typeCheckInAnyPackage(rule, scratch, classPath).ifPresent(error -> errors.put(rule, error));
+            }
         } finally {
             scratch.delete();
         }
         return errors;
     }
 
-    /** Bisects, because one syntax error can hide the results for a whole script. */
-    private static void typeCheck(List<Rule> rules, Path file, String classPath, Map<Rule, String> errors)
+    /** The agent applies such a rule to each class of that name, but the checker needs to be told the package. */
+    private static Optional<String> typeCheckInAnyPackage(Rule rule, Scratch scratch, String classPath)
             throws IOException, InterruptedException {
+        String name = rule.unqualifiedClass().orElseThrow();
+        Map<Rule, String> errors = new LinkedHashMap<>();
+        for (String className : ClassNames.find(name, classPath)) {
+            Rule candidate = rule.forClass(className);
+            typeCheck(List.of(candidate), scratch, classPath, errors);
+            if (!errors.containsKey(candidate)) {
+                return Optional.empty();
+            }
+        }
+        return Optional.of(errors.values().stream().findFirst().orElse(MISMATCH + " no class is named " + name));
+    }
+
+    /** Bisects, because one syntax error can hide the results for a whole script. */
+    private static void typeCheck(List<Rule> rules, Scratch scratch, String classPath, Map<Rule, String> errors)
+            throws IOException, InterruptedException {
+        if (rules.isEmpty()) {
+            return;
+        }
+        Path file = scratch.resolve(SCRIPT);
         Files.writeString(file, rules.stream().map(Rule::text).collect(Collectors.joining()));
         try (Jvm checker = Jvm.start(
-                List.of(), classPath, "org.jboss.byteman.check.TestScript", List.of(), List.of(file.toString()))) {
+                scratch.path(), classPath, "org.jboss.byteman.check.TestScript", List.of(), List.of(file.toString()))) {
             checker.join();
             String checked = String.join("\n", checker.lines("Type checked"));
             if (checker.printed("TestScript: no errors")
@@ -80,14 +116,11 @@ public final class Byteman {
             if (rules.size() == 1) {
                 // Positions in the generated script would mislead.
                 String position = "( loaded from| file)? " + Pattern.quote(file.toString()) + "( line \\d+)?( :)?";
-                errors.put(
-                        rules.get(0),
-                        "the rule does not compile or matches no code:\n"
-                                + checker.output().replaceAll(position, ""));
+                errors.put(rules.get(0), MISMATCH + '\n' + checker.output().replaceAll(position, ""));
                 return;
             }
         }
-        typeCheck(rules.subList(0, rules.size() / 2), file, classPath, errors);
-        typeCheck(rules.subList(rules.size() / 2, rules.size()), file, classPath, errors);
+        typeCheck(rules.subList(0, rules.size() / 2), scratch, classPath, errors);
+        typeCheck(rules.subList(rules.size() / 2, rules.size()), scratch, classPath, errors);
     }
 }

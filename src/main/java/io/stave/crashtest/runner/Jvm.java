@@ -3,6 +3,7 @@ package io.stave.crashtest.runner;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
@@ -36,6 +38,11 @@ public final class Jvm implements AutoCloseable {
     private static final int TAIL_LINES = 40;
 
     private static final Pattern COLLECTOR = Pattern.compile("-XX:\\+Use\\w+GC\\b");
+    private static final Pattern INITIAL_HEAP = Pattern.compile("(?<!\\S)(-Xms|-XX:(Initial|Min)HeapSize=)\\w+");
+
+    /** The environment variables from which a JVM takes options. */
+    private static final List<String> OPTION_VARIABLES =
+            List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS");
 
     private final Process process;
     private final Thread listener;
@@ -65,6 +72,26 @@ public final class Jvm implements AutoCloseable {
     public static Jvm start(
             List<String> prefix, String classPath, String main, List<String> options, List<String> arguments)
             throws IOException {
+        return launch(prefix, List.of("-cp", classPath), main, options, arguments);
+    }
+
+    /** Starts a JVM with a class path of any length, which is passed in an argument file in {@code directory}. */
+    public static Jvm start(Path directory, String classPath, String main, List<String> options, List<String> arguments)
+            throws IOException {
+        // The launcher reads the file in the platform's encoding.
+        Charset encoding = Charset.forName(System.getProperty("native.encoding"));
+        Path file = Files.write(
+                directory.resolve("class-path"), classPathArguments(classPath).getBytes(encoding));
+        return launch(List.of(), List.of("@" + file), main, options, arguments);
+    }
+
+    static String classPathArguments(String classPath) {
+        return "-cp \"" + classPath.replace("\\", "\\\\").replace("\"", "\\\"") + "\"\n";
+    }
+
+    private static Jvm launch(
+            List<String> prefix, List<String> classPath, String main, List<String> options, List<String> arguments)
+            throws IOException {
         List<String> command = new ArrayList<>(prefix);
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(List.of("-Xmx256m", "-XX:TieredStopAtLevel=1", "-Xshare:auto"));
@@ -72,15 +99,26 @@ public final class Jvm implements AutoCloseable {
             command.add("-XX:+UseSerialGC");
         }
         command.addAll(options);
-        command.addAll(List.of("-cp", classPath, main));
+        command.addAll(classPath);
+        command.add(main);
         command.addAll(arguments);
-        return new Jvm(new ProcessBuilder(command).redirectErrorStream(true).start());
+        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+        dropInitialHeap(builder.environment());
+        return new Jvm(builder.start());
     }
 
-    /** A JVM refuses to start with two garbage collectors, and also takes options from its environment. */
+    /** A JVM refuses to start if the initial heap that it inherits exceeds the maximum that it is given. */
+    static void dropInitialHeap(Map<String, String> environment) {
+        for (String name : OPTION_VARIABLES) {
+            environment.computeIfPresent(
+                    name, (unused, options) -> INITIAL_HEAP.matcher(options).replaceAll(""));
+        }
+    }
+
+    /** A JVM refuses to start with two garbage collectors. */
     private static boolean selectsCollector(List<String> options) {
-        Stream<String> inherited = Stream.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")
-                .map(name -> System.getenv().getOrDefault(name, ""));
+        Stream<String> inherited =
+                OPTION_VARIABLES.stream().map(name -> System.getenv().getOrDefault(name, ""));
         return Stream.concat(options.stream(), inherited).anyMatch(COLLECTOR.asPredicate());
     }
 

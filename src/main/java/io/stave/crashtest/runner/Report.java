@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Collects the outcomes of a run and renders them as a table with a row per rule. */
 public final class Report {
@@ -16,27 +17,48 @@ public final class Report {
 
     private final String title;
     private final List<Rule> rules;
-    private final String command;
+    private final List<Rule> companions;
+    private final @Nullable String mavenCommand;
     private final boolean suite;
     private final long seed;
     private final List<Outcome> outcomes = new ArrayList<>();
 
-    private Report(String title, List<Rule> rules, String command, long seed, boolean suite) {
+    private Report(
+            String title,
+            List<Rule> rules,
+            List<Rule> companions,
+            @Nullable String mavenCommand,
+            long seed,
+            boolean suite) {
         this.title = title;
         this.rules = rules;
-        this.command = command;
+        this.companions = companions;
+        this.mavenCommand = mavenCommand;
         this.seed = seed;
         this.suite = suite;
     }
 
     /** For Stave's own suite, in which every rule must fire and lost writes are counted. */
     public static Report ofSuite(String title, List<Rule> rules, long seed) {
-        return new Report(title, rules, "mvn verify", seed, true);
+        return new Report(title, rules, rules, "mvn verify", seed, true);
     }
 
-    /** For an application's test, which need not reach every rule, and whose own check decides what is lost. */
-    public static Report ofApplication(String test, List<Rule> rules, long seed) {
-        return new Report("Crash test: " + test, rules, "mvn test -Dtest='" + test + "'", seed, false);
+    /**
+     * For an application's test, which need not reach every rule, and whose own check decides what is lost.
+     *
+     * @param maven whether Maven runs the test
+     */
+    public static Report ofApplication(String test, List<Fault> faults, boolean maven, long seed) {
+        return new Report(
+                "Crash test: " + test,
+                faults.stream().flatMap(fault -> fault.targets().stream()).toList(),
+                faults.stream()
+                        .flatMap(fault -> fault.companions().stream())
+                        .distinct()
+                        .toList(),
+                maven ? "mvn test -Dtest='" + test + "'" : null,
+                seed,
+                false);
     }
 
     public List<Outcome> failures() {
@@ -70,13 +92,31 @@ public final class Report {
         String selector = targets.stream().map(Rule::name).collect(Collectors.joining(","));
         return "FAILED " + outcome.fault().name() + "\n  "
                 + String.join("\n", outcome.problems()).replace("\n", "\n  ")
-                + "\n  repeat with: " + command + " -Dbyteman='" + selector + "' -Dstave.crash.seed=" + seed;
+                + "\n  repeat with: " + repeat(selector);
+    }
+
+    /** Build tools differ in how they select a test and pass it properties, but a change of the test always works. */
+    private String repeat(String selector) {
+        String properties = "-Dbyteman='" + selector + "' -Dstave.crash.seed=" + seed;
+        return mavenCommand == null
+                ? ".only(\"" + selector + "\").seed(" + seed + "L), or " + properties + " for the test's JVM"
+                : mavenCommand + ' ' + properties;
+    }
+
+    /** Says what an application's run has left out. */
+    private String scope() {
+        int left = notRun().size();
+        if (suite || left == 0) {
+            return "";
+        }
+        String why = failures().isEmpty() ? "a SAMPLE with every kind of fault; the time budget" : "the first failure";
+        return " (" + why + " left " + left + " of " + rules.size() + " faults not run; only(\"\") runs all)";
     }
 
     public String render(Duration elapsed) {
         List<List<String>> rows = new ArrayList<>(List.of(COLUMNS));
         rules.forEach(rule -> rows.add(row(rule)));
-        StringBuilder text = new StringBuilder(title + "\n\n" + table(rows) + '\n');
+        StringBuilder text = new StringBuilder(title + scope() + "\n\n" + table(rows) + '\n');
         List<Outcome> failed = failures();
         long passed = outcomes.stream()
                 .filter(outcome -> outcome.passed() && outcome.injected())
@@ -96,24 +136,16 @@ public final class Report {
                 suite ? ", " + lost(outcomes) + " lost" : "",
                 elapsed.toSeconds(),
                 seed));
-        if (!suite && !notRun().isEmpty()) {
-            text.append(notRun().size() + " rules were not run, to finish within a minute; -Dbyteman runs all\n");
-        }
         return text.toString();
     }
 
     private List<String> row(Rule rule) {
         List<Outcome> own = outcomesOf(rule);
-        List<Rule> companions = own.stream()
-                .map(Outcome::fault)
-                .filter(each -> each.targets().contains(rule))
-                .flatMap(each -> each.companions().stream())
-                .distinct()
-                .toList();
-        String fault = companions.isEmpty()
-                ? rule.fault()
-                : companions.stream().map(Rule::fault).collect(Collectors.joining(" + "));
-
+        String fault = rule.all("with").stream()
+                .flatMap(name -> companions.stream().filter(each -> each.name().equals(name)))
+                .map(Rule::fault)
+                .reduce((first, second) -> first + " + " + second)
+                .orElseGet(rule::fault);
         return List.of(
                 rule.name(),
                 rule.location(),

@@ -167,6 +167,18 @@ public record Rule(Path script, String name, List<Setting> settings, String head
         return setting("where").orElse(type + '.' + method + ' ' + point);
     }
 
+    /** The name of the class or interface that the rule applies to, if it is given without a package. */
+    Optional<String> unqualifiedClass() {
+        return headerLine("(?:CLASS|INTERFACE)\\s+\\^?([^.\\s]+)");
+    }
+
+    /** Returns this rule for the class with the given name. */
+    Rule forClass(String className) {
+        String qualified = header.replaceFirst(
+                "(?m)^((?:CLASS|INTERFACE)\\s+\\^?)\\S+", "$1" + Matcher.quoteReplacement(className));
+        return new Rule(script, name, settings, qualified, condition, action);
+    }
+
     private Optional<String> headerLine(String regex) {
         return header.lines()
                 .map(Pattern.compile(regex)::matcher)
@@ -189,6 +201,11 @@ public record Rule(Path script, String name, List<Setting> settings, String head
     /** Script text for this rule, unchanged except that it reports when it first fires. */
     public String text() {
         return text(condition);
+    }
+
+    /** Script text for this rule, unchanged. */
+    public String textUnreported() {
+        return text(condition, action);
     }
 
     /** Script text that fires exactly once: on the given hit after the child has armed it. */

@@ -1,0 +1,76 @@
+package io.stave.crash.byteman;
+
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.crashtest.CrashTest;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * {@link CrashTest} finds each bug of the {@link SampleApplication}s, and passes their correct versions. The runs have
+ * no time budget, so they try only what every default run tries, on any machine and with any seed.
+ */
+@Tag("long")
+class TypicalBugsCrashIT {
+
+    private static final String DIRECTORY = "stave.crash.dir";
+
+    private final String defaultDirectory = System.getProperty(DIRECTORY, "target/crash");
+
+    @BeforeEach
+    void redirect(@TempDir Path directory) {
+        System.setProperty(DIRECTORY, directory.toString());
+    }
+
+    @AfterEach
+    void restore() {
+        System.setProperty(DIRECTORY, defaultDirectory);
+    }
+
+    private static CrashTest smallestRun(CrashTest.Workload workload) {
+        return CrashTest.of(workload).budget(Duration.ZERO).seed(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            JOB_QUEUE             | after write 2       | killed after the write
+            SWALLOWED_FAILURE     | write 31 fails      | the write that failed began
+            UNAWAITED_FUTURE      | write 1 held back   | killed while holding back the write
+            IGNORED_FAILED_FUTURE | write 1 fails       | the write that failed began
+            WRITE_BEHIND          | write 1 held back   | killed while holding back the write
+            MISSING_SYNC          | power cut at done 1 | the power was cut at the call of done
+            """)
+    void bugIsFoundAndItsLineIsNamed(SampleApplication application, String fault, String blame) {
+        CrashTest test = smallestRun((store, done) -> application.run(store, done, true));
+        if (application == SampleApplication.MISSING_SYNC) {
+            test.powerCuts();
+        }
+
+        String message = assertThrows(AssertionError.class, () -> test.verify(SampleApplication::checkAll))
+                .getMessage();
+
+        String expected = "(?s)FAILED " + fault + "\\s+the check failed.*" + blame + "\\s+at "
+                + Pattern.quote(application.getClass().getName()) + ".*";
+        assertTrue(message.matches(expected), message);
+    }
+
+    @Test
+    void correctVersionsPass() {
+        smallestRun((store, done) -> {
+                    for (SampleApplication application : SampleApplication.values()) {
+                        application.run(store, done, false);
+                    }
+                })
+                .powerCuts()
+                .verify(SampleApplication::checkAll);
+    }
+}
