@@ -87,6 +87,7 @@ record Application(
     /** The test's classes, whether its launcher put them on the class path, the module path or in a class loader. */
     String classPath() {
         List<String> entries = new ArrayList<>();
+        entries.add(ClassArchive.firstJar().toString());
         entries.add(Byteman.location(workload.getClass()).toString());
         for (ClassLoader loader = workload.getClass().getClassLoader(); loader != null; loader = loader.getParent()) {
             if (loader instanceof URLClassLoader urls) {

@@ -39,7 +39,7 @@ record Campaign(Application application, CrashTest.Check check, Faults faults, l
     void run(String test, @Nullable String selector, Duration budget) throws IOException, InterruptedException {
         long start = System.nanoTime();
         application.serialize(); // fails before any file is created
-        Baseline baseline = baseline();
+        Baseline baseline = baseline(selector == null || RuleSet.selectsAll(selector));
         String names = Objects.requireNonNullElse(selector, "");
         List<Trial> trials = new ArrayList<>(faults.trials(baseline, names, seed));
         RuleSet rules = faults.rules(trials);
@@ -75,10 +75,9 @@ record Campaign(Application application, CrashTest.Check check, Faults faults, l
         return System.getProperty("surefire.test.class.path") != null;
     }
 
-    private Baseline baseline() throws IOException, InterruptedException {
-        Scratch scratch = Scratch.create("crash-test");
-        WorkloadRunner runner = new WorkloadRunner(this, Trial.BASELINE, scratch);
-        runner.inject();
+    /** Runs the workload without faults. An archive of its classes pays off only if many faults follow. */
+    private Baseline baseline(boolean manyFaults) throws IOException, InterruptedException {
+        WorkloadRunner runner = inject(Trial.BASELINE);
         Outcome outcome = runner.outcome();
         if (!outcome.passed()) {
             throw new AssertionError("FAILED without any fault\n"
@@ -88,8 +87,11 @@ record Campaign(Application application, CrashTest.Check check, Faults faults, l
         List<CallSite> calls = new ArrayList<>();
         writes.forEach(frames -> calls.add(new CallSite(Call.WRITE, frames)));
         runner.events(Event.REPORTED).forEach(frames -> calls.add(new CallSite(Call.DONE, frames)));
-        List<String> output = Files.readAllLines(scratch.resolve("child.log"));
-        scratch.delete();
+        List<String> output = Files.readAllLines(runner.directory().resolve("child.log"));
+        if (manyFaults) {
+            ClassArchive.create(runner.directory());
+        }
+        runner.deleteFiles();
         if (writes.isEmpty()) {
             throw new AssertionError("the workload wrote nothing, so the run proves nothing");
         }
@@ -126,7 +128,21 @@ record Campaign(Application application, CrashTest.Check check, Faults faults, l
     }
 
     private WorkloadRunner inject(Trial trial) throws IOException, InterruptedException {
-        WorkloadRunner runner = new WorkloadRunner(this, trial, Scratch.create("crash-test"));
+        List<String> archive = ClassArchive.options();
+        WorkloadRunner runner = inject(trial, archive);
+        if (archive.isEmpty() || !runner.exitedEarly()) {
+            return runner;
+        }
+        // Archives and agents have crashed JVMs, which must not be blamed on the application.
+        runner.deleteFiles();
+        return inject(trial, List.of());
+    }
+
+    private WorkloadRunner inject(Trial trial, List<String> archive) throws IOException, InterruptedException {
+        Scratch scratch = Scratch.create("crash-test");
+        boolean listsClasses = archive.isEmpty() && trial.equals(Trial.BASELINE);
+        WorkloadRunner runner = new WorkloadRunner(
+                this, trial, scratch, listsClasses ? List.of(ClassArchive.listOption(scratch.path())) : archive);
         runner.inject();
         return runner;
     }

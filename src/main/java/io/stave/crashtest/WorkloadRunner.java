@@ -8,8 +8,10 @@ import io.stave.crashtest.runner.Rule;
 import io.stave.crashtest.runner.Runner;
 import io.stave.crashtest.runner.Scratch;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Runs an application's workload under one fault, and then its check. */
 final class WorkloadRunner extends Runner {
@@ -21,12 +23,24 @@ final class WorkloadRunner extends Runner {
 
     private final Campaign campaign;
     private final Trial trial;
+    private final List<String> jvmOptions;
     private long acknowledged;
+    private boolean exitedEarly;
 
-    WorkloadRunner(Campaign campaign, Trial trial, Scratch scratch) {
+    WorkloadRunner(Campaign campaign, Trial trial, Scratch scratch, List<String> jvmOptions) {
         super(trial.fault(), scratch, campaign.seed());
         this.campaign = campaign;
         this.trial = trial;
+        this.jvmOptions = jvmOptions;
+    }
+
+    Path directory() {
+        return scratch.path();
+    }
+
+    /** Whether the child ended before the workload, and not by its fault. */
+    boolean exitedEarly() {
+        return exitedEarly;
     }
 
     Trial trial() {
@@ -47,7 +61,9 @@ final class WorkloadRunner extends Runner {
     }
 
     @Override
-    protected Jvm start(List<String> agent) throws IOException, InterruptedException {
+    protected Jvm start(List<String> agentOptions) throws IOException, InterruptedException {
+        List<String> agent =
+                Stream.concat(agentOptions.stream(), jvmOptions.stream()).toList();
         Application application = campaign.application();
         if (fault.phase() != Rule.Phase.RECOVERY) {
             return application.start(scratch.path(), agent, Mode.RUN, fault.phase(), trial);
@@ -83,6 +99,7 @@ final class WorkloadRunner extends Runner {
         }
         boolean killed = injected && fault.is(Rule.Kind.KILL);
         if (!killed && (exit != 0 || events(Event.FINISHED).isEmpty())) {
+            exitedEarly = true;
             problems.add("the child JVM exited with " + exit + " before the workload had finished:"
                     + String.join("", events(Event.EXITED)) + '\n' + lastOutput(child));
         }

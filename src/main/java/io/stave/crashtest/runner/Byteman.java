@@ -46,13 +46,16 @@ public final class Byteman {
 
     /** Writes a script to {@code scratch} and returns the JVM options that load it. */
     public static List<String> agentOptions(String script, Path scratch) throws IOException {
-        Files.writeString(scratch.resolve(SCRIPT), script);
+        String file = Files.writeString(scratch.resolve(SCRIPT), script).toString();
         Path agent = jar();
-        // Rules on JDK classes need Byteman on the boot class path. The script is found there too, because the
-        // agent's arguments cannot hold a path with a comma.
-        List<String> options = new ArrayList<>(List.of(
-                "-Xbootclasspath/a:" + agent + File.pathSeparator + scratch,
-                "-javaagent:" + agent + "=resourcescript:" + SCRIPT));
+        // Rules on JDK classes need Byteman on the boot class path. The agent's arguments cannot hold a path with a
+        // comma, so such a script is found there too, at the price of class data sharing.
+        List<String> options = new ArrayList<>(
+                file.contains(",")
+                        ? List.of(
+                                "-Xbootclasspath/a:" + agent + File.pathSeparator + scratch,
+                                "-javaagent:" + agent + "=resourcescript:" + SCRIPT)
+                        : List.of("-Xbootclasspath/a:" + agent, "-javaagent:" + agent + "=script:" + file));
         if (!INHERITED.matcher(script).find()) {
             // Otherwise the agent reads and parses the superclasses of every class that is loaded.
             options.add("-Dorg.jboss.byteman.skip.override.rules");
