@@ -22,8 +22,11 @@ import org.jspecify.annotations.Nullable;
  *       may overtake a holder that is still asleep, which keeps the store busy while that one wakes up.
  * </ul>
  *
- * <p>So no transaction invalidates the oldest one once its claim covers what it reads. Waits time out, because the
- * function of a holder may itself be waiting for another thread.
+ * <p>So no transaction invalidates the oldest one once its claim covers what it reads.
+ *
+ * <p><b>Slow holders.</b> A waiter removes a claim whose holder keeps running for a whole turn, because that function
+ * may be slow or itself waiting for another thread. The claim is never restored, so it delays the others only once. The
+ * wait for the whole queue times out too.
  *
  * <p><b>Time slices.</b> Handing over to a sleeping thread costs about as much as a short transaction. If threads do
  * nothing but conflict, a holder whose turn has come therefore defers for a few milliseconds, as long as others keep
@@ -32,6 +35,9 @@ import org.jspecify.annotations.Nullable;
 public final class RangeClaims {
 
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** Long enough that a slow fsync or a garbage collection does not cost a short transaction its claim. */
+    private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
      * After this many conflicts, whole ranges are claimed and not only the parts that were read. Claiming them at once
@@ -57,13 +63,22 @@ public final class RangeClaims {
 
     private final ConcurrentNavigableMap<Long, Claim> claims = new ConcurrentSkipListMap<>();
     private final AtomicLong tickets = new AtomicLong();
+    private final long turnNanos;
+
+    public RangeClaims() {
+        this(TURN_NANOS);
+    }
+
+    RangeClaims(long turnNanos) {
+        this.turnNanos = turnNanos;
+    }
 
     /** Returns the claim for all attempts of one transaction, which is not in the queue yet. */
     public Claim newClaim() {
         return new Claim();
     }
 
-    /** One transaction's place in the queue. Its methods are called by that transaction's thread. */
+    /** One transaction's place in the queue. Only {@link #close} may be called by another thread. */
     public final class Claim implements AutoCloseable {
         private final CountDownLatch released = new CountDownLatch(1);
         private volatile Footprint footprint = Footprint.NONE;
@@ -79,7 +94,7 @@ public final class RangeClaims {
 
         private Claim() {}
 
-        /** Whether the transaction is in the queue. */
+        /** Whether the transaction has drawn a ticket. */
         public boolean isHeld() {
             return ticket != 0;
         }
@@ -124,7 +139,7 @@ public final class RangeClaims {
                 state = State.WAITING;
                 last = other;
                 try {
-                    if (!other.released.await(start + TIMEOUT_NANOS - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+                    if (!other.awaitRelease(start + TIMEOUT_NANOS)) {
                         break;
                     }
                 } catch (InterruptedException e) {
@@ -138,6 +153,19 @@ public final class RangeClaims {
             if (interrupted) {
                 Thread.currentThread().interrupt();
             }
+        }
+
+        /** Waits for at most one turn, and removes this claim if its holder used all of it. False at the deadline. */
+        private boolean awaitRelease(long deadline) throws InterruptedException {
+            long left = deadline - System.nanoTime();
+            if (left < turnNanos) {
+                return released.await(left, TimeUnit.NANOSECONDS);
+            }
+            boolean hadTurn = state != State.WAITING;
+            if (!released.await(turnNanos, TimeUnit.NANOSECONDS) && hadTurn && state == State.RUNNING) {
+                close();
+            }
+            return true;
         }
 
         /** Stays asleep a little longer, as long as others keep committing. */
