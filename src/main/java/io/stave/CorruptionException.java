@@ -26,6 +26,7 @@ public final class CorruptionException extends StaveException {
     private final long offset;
     private final String expected;
     private final String actual;
+    private final transient byte @Nullable [] key;
 
     /**
      * Creates the exception.
@@ -72,6 +73,37 @@ public final class CorruptionException extends StaveException {
         this.offset = offset;
         this.expected = Objects.requireNonNull(expected, "expected");
         this.actual = Objects.requireNonNull(actual, "actual");
+        this.key = null;
+    }
+
+    private CorruptionException(CorruptionException damage, byte[] key) {
+        super(String.valueOf(damage.getMessage()), damage.getCause());
+        this.file = damage.file;
+        this.offset = damage.offset;
+        this.expected = damage.expected;
+        this.actual = damage.actual;
+        this.key = key.clone();
+        setStackTrace(damage.getStackTrace());
+    }
+
+    /**
+     * {@return a copy of this exception that names the key that could not be read}
+     *
+     * @since 0.6
+     */
+    public CorruptionException withKey(byte[] key) {
+        return new CorruptionException(this, key);
+    }
+
+    /**
+     * {@return the key that could not be read, in a new array, or null if it is unknown} It is the key as stored,
+     * including the prefix of its key space. Reads of one key and ordered scans know it; a scan in disk order and the
+     * stream of a blob do not. Keys may be confidential, so the key is neither in the message nor serialized.
+     *
+     * @since 0.6
+     */
+    public byte @Nullable [] key() {
+        return key == null ? null : key.clone();
     }
 
     /** {@return the name of the corrupt file within the store's directory} */

@@ -105,7 +105,9 @@ final class RangeCursor<T> implements Range.Cursor<T>, ExpiryCursor {
                     | FormatVersionException
                     | StoreIOException e) {
                 damage = pending || e instanceof CorruptionException ? e : null;
-                throw e;
+                throw pending && e instanceof CorruptionException corruption
+                        ? corruption.withKey(Objects.requireNonNull(keys).key())
+                        : e;
             } catch (IOException e) {
                 if (!pending) {
                     keys = null; // it may have failed in mid-step

@@ -119,7 +119,7 @@ final class DeferredReads implements NonBlockingReads {
                 return expired ? null : decoder.decode(loan.value(), loan.sequence());
             }
         } catch (CorruptionException e) {
-            throw events.corruption(e);
+            throw events.corruption(e.withKey(key));
         } finally {
             epoch.exit(slot);
         }

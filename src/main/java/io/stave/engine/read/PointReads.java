@@ -90,11 +90,23 @@ public final class PointReads {
             }
             blob = blobs.open(value); // inside the epoch, which keeps the file from being deleted
         } catch (CorruptionException e) {
-            throw events.corruption(e);
+            throw events.corruption(e.withKey(copy(key)));
         } finally {
             epoch.exit(slot);
         }
-        return blobs.readAll(blob);
+        return readBlob(blob, key);
+    }
+
+    private byte[] readBlob(BlobFile blob, KeyBytes key) {
+        try {
+            return blobs.readAll(blob);
+        } catch (CorruptionException e) {
+            throw e.withKey(copy(key));
+        }
+    }
+
+    private static byte[] copy(KeyBytes key) {
+        return Arrays.copyOfRange(key.array(), key.offset(), key.offset() + key.length());
     }
 
     /** The content of a record, and the open blob if the record refers to one. */
@@ -106,7 +118,7 @@ public final class PointReads {
             byte[] value = recordValue(key, scratch, null);
             return value == null ? null : new Found<>(value, isBlob(scratch.location) ? blobs.open(value) : null);
         } catch (CorruptionException e) {
-            throw events.corruption(e);
+            throw events.corruption(e.withKey(copy(key)));
         } finally {
             epoch.exit(slot);
         }
@@ -180,8 +192,7 @@ public final class PointReads {
         if (value == null) {
             return null;
         }
-        byte[] keyCopy = Arrays.copyOfRange(key.array(), key.offset(), key.offset() + key.length());
-        return new Entry(keyCopy, value, scratch.reader.sequence(), ExpiryClock.instant(scratch.reader.expiry()));
+        return new Entry(copy(key), value, scratch.reader.sequence(), ExpiryClock.instant(scratch.reader.expiry()));
     }
 
     /**
@@ -198,7 +209,7 @@ public final class PointReads {
             BlobFile blob = found.blob;
             ByteBuffer value = blob == null
                     ? loan.value()
-                    : ByteBuffer.wrap(blobs.readAll(blob)).asReadOnlyBuffer();
+                    : ByteBuffer.wrap(readBlob(blob, key)).asReadOnlyBuffer();
             return reader.read(value, loan.sequence());
         }
     }
@@ -219,7 +230,7 @@ public final class PointReads {
             }
             return null;
         } catch (CorruptionException e) {
-            throw events.corruption(e);
+            throw events.corruption(e.withKey(copy(key)));
         } finally {
             epoch.exit(slot);
         }
@@ -257,7 +268,7 @@ public final class PointReads {
             }
             return false;
         } catch (CorruptionException e) {
-            throw events.corruption(e);
+            throw events.corruption(e.withKey(copy(key)));
         } finally {
             epoch.exit(slot);
         }
@@ -303,14 +314,13 @@ public final class PointReads {
             try {
                 return evenIfDamaged ? peek(scratch, segment, key) : verify(scratch, segment, key);
             } catch (CorruptionException | StoreIOException e) {
-                if (e instanceof CorruptionException damage) {
-                    events.corruption(damage);
-                }
+                RuntimeException failure =
+                        e instanceof CorruptionException damage ? events.corruption(damage.withKey(copy(key))) : e;
                 if (evenIfDamaged) {
                     // A damaged record can still be deleted.
                     return new ObservedVersion(at.segment, at.offset, 0, RecordFormat.NO_EXPIRY);
                 }
-                throw e;
+                throw failure;
             }
         } finally {
             epoch.exit(slot);

@@ -84,7 +84,7 @@ final class SnapshotLookup {
                 return isVisible(record) ? convert.apply(record) : null;
             }
         } catch (CorruptionException e) {
-            throw snapshots.corruption(e);
+            throw snapshots.corruption(e.withKey(key));
         } catch (IOException e) {
             snapshot.ensureOpen(); // it may have been closed concurrently
             throw new StoreIOException("reading from a snapshot failed: " + FileErrors.describe(e), e);
