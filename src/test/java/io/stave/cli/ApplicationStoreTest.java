@@ -1,5 +1,6 @@
 package io.stave.cli;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -22,9 +23,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the commands on a store as an application writes it, with key spaces. */
@@ -245,6 +250,46 @@ class ApplicationStoreTest {
         }
         assertHas("'stave verify' names", CommandResult.of("scan", store).err());
         assertEquals(List.of("[users] bob", "[users2] ada"), find("\\[.*", run(3, "verify", store)));
+    }
+
+    @Test
+    void exceptionOffersTheDamagedKeyButKeepsItOutOfTheMessage() throws IOException {
+        damageValues("Kahn");
+        byte[] key = "users\0bob".getBytes(StandardCharsets.UTF_8);
+        try (Stave open = Stave.open(store);
+                var snapshot = open.snapshot()) {
+            for (Executable read : List.<Executable>of(
+                    () -> open.get(key),
+                    () -> snapshot.get(key),
+                    () -> open.range(key, null).first(),
+                    () -> snapshot.range(key, null).first())) {
+                CorruptionException damage = assertThrows(CorruptionException.class, read);
+                assertArrayEquals(key, damage.key());
+                assertFalse(damage.getMessage().contains("bob"));
+            }
+        }
+    }
+
+    @Test
+    void getAndScanReportDamageOnce() throws IOException {
+        damageValues("Kahn");
+        Logger log = Logger.getLogger("io.stave");
+        Level level = log.getLevel();
+        List<String> logged = new CopyOnWriteArrayList<>();
+        log.setLevel(Level.SEVERE);
+        log.setFilter(line -> logged.add(line.getMessage()));
+        try {
+            assertHas(
+                    "^.* is corrupt .*\n$",
+                    CommandResult.of("get", "--space=users", store, "bob").err());
+            assertHas(
+                    "^.*skipped the key bob\n$",
+                    CommandResult.of("scan", "--space=users", store).err());
+        } finally {
+            log.setFilter(null);
+            log.setLevel(level);
+        }
+        assertFalse(logged.toString().contains(store.toString()), logged::toString);
     }
 
     @Test

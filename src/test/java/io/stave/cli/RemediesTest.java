@@ -84,10 +84,9 @@ class RemediesTest {
     void puttingDamagedValueAgain(String suffix, String text, String key) throws IOException {
         sample.damage(suffix, text);
         try (Stave store = sample.open()) {
-            assertContains(
-                    "put it again",
-                    assertThrows(CorruptionException.class, () -> store.get(bytes(key)))
-                            .getMessage());
+            CorruptionException damage = assertThrows(CorruptionException.class, () -> store.get(bytes(key)));
+            assertContains("put it again", damage.getMessage());
+            assertArrayEquals(bytes(key), damage.key());
             sample.put(store, key, "again");
             assertArrayEquals(bytes("again"), store.get(bytes(key)));
         }
@@ -122,6 +121,10 @@ class RemediesTest {
         sample.damage(".seg", "value of old9");
         for (String command : List.of("verify", "info", "segment verify", "hint verify")) {
             assertContains("run 'stave repair " + sample.path + "'", sample.run(3, command.split(" ")));
+        }
+        Files.delete(sample.path.resolve("MANIFEST"));
+        for (String command : List.of("scan", "merge", "verify", "info")) {
+            assertContains("stave repair " + sample.path + "'", sample.run(3, command));
         }
     }
 

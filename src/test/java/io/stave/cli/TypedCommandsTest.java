@@ -119,6 +119,8 @@ class TypedCommandsTest {
                 "it exists with --key-type=long",
                 run(1, "delete --space=jobs --key-type=int", 42).err());
         assertFalse(run(1, "get --space=jobs", 43).err().contains("exists"));
+        assertContains("add --space", run(1, "get --key-type=long", 42).err());
+        assertFalse(run(1, "get --space=jobs --key-type=long", 43).err().contains("--space"));
         assertEquals(
                 "stave: 4 keys shown as raw bytes: not of type long; for the keys of a key space, add --space\n",
                 run(0, "scan --key-type=long").err());

@@ -22,6 +22,8 @@ public final class KeyOptions extends FormatOption {
     /** The types whose text a user may enter without knowing that the stored key is binary. */
     private static final List<String> LIKELY_TYPES = List.of("long", "int", "uuid", "double");
 
+    private static final String ADD_SPACE = "for the keys of a key space, add --space";
+
     @Mixin
     private final SpaceOption space = new SpaceOption();
 
@@ -90,7 +92,10 @@ public final class KeyOptions extends FormatOption {
             return shown + "\nfor a key space, pass --space='" + copied.group(1) + "' and '" + key + "'";
         }
         String existing = existingType(text, store);
-        return existing == null ? described : described + "\nit exists with --key-type=" + existing;
+        if (existing != null) {
+            return described + "\nit exists with --key-type=" + existing;
+        }
+        return isTyped() && !space.isSelected() ? described + "\n" + ADD_SPACE : described;
     }
 
     private @Nullable String existingType(String text, StaveReader store) {
@@ -108,6 +113,6 @@ public final class KeyOptions extends FormatOption {
 
     @Override
     String mismatchAdvice() {
-        return space.isSelected() ? "" : "; for the keys of a key space, add --space";
+        return space.isSelected() ? "" : "; " + ADD_SPACE;
     }
 }

@@ -1,5 +1,6 @@
 package io.stave.cli.common;
 
+import io.stave.CorruptionException;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.ReadOnlyStave;
@@ -11,6 +12,8 @@ import io.stave.StoreLockedException;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
+import io.stave.engine.common.UnloggedDamage;
+import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.FileErrors;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -129,8 +132,32 @@ public abstract class StoreCommand implements Callable<Integer> {
 
     /** Opens the store read-only, without taking the lock. */
     protected final ReadOnlyStave openReadOnly(ProgressReporter progress) {
-        progress.begin("opening " + store());
-        return Stave.openReadOnly(store(), Options.defaults().recoveryProgress(recoveryListener(progress)));
+        return openReadOnly(Options.defaults(), progress);
+    }
+
+    /** Opens the store read-only for a command that itself prints all the damage that it finds. */
+    protected final ReadOnlyStave openReportingDamage(ProgressReporter progress) {
+        return openReadOnly(Options.defaults().listener(UnloggedDamage.LISTENER), progress);
+    }
+
+    private ReadOnlyStave openReadOnly(Options options, ProgressReporter progress) {
+        Path path = store();
+        progress.begin("opening " + path);
+        try {
+            return Stave.openReadOnly(path, options.recoveryProgress(recoveryListener(progress)));
+        } catch (CorruptionException e) {
+            throw withDirectory(e, path);
+        }
+    }
+
+    /** Completes the command in the remedy for a bad MANIFEST. */
+    public static CorruptionException withDirectory(CorruptionException damage, Path path) {
+        if (!String.valueOf(damage.getMessage()).endsWith(ManifestFile.ADVICE)) {
+            return damage;
+        }
+        String advice = ManifestFile.advice(UserPath.asArgument(path, "STORE"));
+        return new CorruptionException(
+                damage.file(), damage.offset(), damage.expected(), damage.actual(), advice, damage);
     }
 
     /** Opens the store for writing, with background merges disabled. */
@@ -150,6 +177,8 @@ public abstract class StoreCommand implements Callable<Integer> {
                     () -> progress.begin("waiting for another command on " + path));
         } catch (StoreLockedException e) {
             throw explainLocked(e, path);
+        } catch (CorruptionException e) {
+            throw withDirectory(e, path);
         }
     }
 

@@ -50,7 +50,7 @@ public final class GetCommand extends KeyCommand {
     @Override
     protected int run(ProgressReporter progress) throws IOException {
         byte[] key = key();
-        try (ReadOnlyStave store = openReadOnly(progress);
+        try (ReadOnlyStave store = openReportingDamage(progress);
                 BlobReader value = LargeValues.open(store, key)) {
             progress.close();
             if (value == null) {

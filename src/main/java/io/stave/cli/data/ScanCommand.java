@@ -67,7 +67,7 @@ public final class ScanCommand extends StoreCommand {
     @Override
     protected int run(ProgressReporter progress) throws IOException {
         RangeOptions.Bounds bounds = range.bounds(keys);
-        try (ReadOnlyStave store = openReadOnly(progress);
+        try (ReadOnlyStave store = openReportingDamage(progress);
                 LineBuffer lines = new LineBuffer(terminal.out())) {
             progress.close();
             PrintingVisitor listing = new PrintingVisitor(lines);
@@ -135,7 +135,7 @@ public final class ScanCommand extends StoreCommand {
                     return cursor.hasNext() ? cursor.next() : null;
                 } catch (CorruptionException e) {
                     byte[] key = cursor.skipDamage();
-                    report(e, key == null ? "the data after it" : "the key " + keys.inspected(key));
+                    report(e, key == null ? "the data after it" : "the key " + keys.listed(key, false));
                 }
             }
         }
@@ -150,7 +150,7 @@ public final class ScanCommand extends StoreCommand {
                     line(key, "\t" + (value.inBlob() ? large(value.size()) : values.show(all(value))));
                 }
             } catch (CorruptionException e) {
-                report(e, "the key " + keys.inspected(key));
+                report(e, "the key " + keys.listed(key, false));
             }
         }
 

@@ -2,6 +2,8 @@ package io.stave.cli.inspect;
 
 import io.stave.CorruptionException;
 import io.stave.cli.common.CommandException;
+import io.stave.cli.common.StoreCommand;
+import io.stave.cli.common.UserPath;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
@@ -58,7 +60,10 @@ public final class StoreView implements AutoCloseable {
                     0,
                     "a manifest, since the directory contains segments",
                     "no file",
-                    ManifestFile.ADVICE);
+                    ManifestFile.advice(UserPath.asArgument(store, "STORE")));
+        } catch (CorruptionException e) {
+            directory.close();
+            throw StoreCommand.withDirectory(e, store);
         } catch (IOException | RuntimeException e) {
             directory.close();
             throw e;

@@ -123,8 +123,10 @@ public final class EventDispatcher implements AutoCloseable {
     /** Reports corruption, once per location. Returns its argument for the caller to throw. */
     public CorruptionException corruption(CorruptionException damage) {
         if (isFirstAtLocation(damage)) {
-            Throwable cause = damage.getCause();
-            logger.error(String.valueOf(damage.getMessage()), cause instanceof NoSuchFileException ? null : cause);
+            if (!(listener instanceof UnloggedDamage)) {
+                Throwable cause = damage.getCause();
+                logger.error(String.valueOf(damage.getMessage()), cause instanceof NoSuchFileException ? null : cause);
+            }
             dispatch(damage);
         }
         return damage;

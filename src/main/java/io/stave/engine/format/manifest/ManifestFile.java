@@ -21,11 +21,18 @@ public final class ManifestFile {
     /** The name under which the next MANIFEST is written. A crash may leave it behind. */
     public static final String TEMPORARY_NAME = "MANIFEST.tmp";
 
+    private static final String PURPOSE =
+            " to rebuild the MANIFEST from the segments. Do not replace it with an older copy.";
+
     /** The remedy for a missing, damaged or stale MANIFEST. */
-    public static final String ADVICE =
-            "Run 'stave repair' on the directory to rebuild the MANIFEST from the segments. Do not replace it with an older copy.";
+    public static final String ADVICE = "Run 'stave repair' on the directory" + PURPOSE;
 
     private ManifestFile() {}
+
+    /** Returns {@link #ADVICE} with a complete command, given the directory as a shell argument. */
+    public static String advice(String directory) {
+        return "Run 'stave repair " + directory + "'" + PURPOSE;
+    }
 
     /**
      * Reads the MANIFEST without modifying anything.
