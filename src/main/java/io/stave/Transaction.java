@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * key is put, is deleted or expires in the part that the cursor has read. That part ends at the last key that
  * {@code hasNext} found, or at the end of the range if it found none. Taking the first entry of a queue therefore does
  * not conflict with appends. A cursor sees the transaction's own puts and deletes, even those made ahead of it while it
- * is open, and is closed when the function returns.
+ * is open, but an element that {@code hasNext} has already found does not reflect a later write. Cursors are closed
+ * when the function returns.
  *
  * <p><b>What the function may see.</b> It reads its own writes, and a repeated {@code get} returns the same value.
  * Different keys and ranges are read at different times, however, so an attempt that is going to be retried may see a
@@ -36,15 +37,18 @@ import org.jspecify.annotations.Nullable;
  * such values. The caller never receives the result of such an attempt, nor an exception or {@link AssertionError} from
  * it.
  *
- * <p><b>Direct writes.</b> If the function writes a key that it has read, or one in the range of an open cursor,
- * through the store or a view instead of the transaction, that write is applied at once and invalidates the attempt. If
- * a retry does so again, the write throws {@link IllegalStateException}; the first one stays applied. Writes by other
- * threads count as ordinary conflicts.
+ * <p><b>Direct writes.</b> If the function writes a key that it has read, or one in the part of a range that it has
+ * read, through the store or a view instead of the transaction, that write is applied at once and invalidates the
+ * attempt, even if the cursor is closed by then. Such a write throws {@link IllegalStateException} if an earlier
+ * attempt wrote the same key that way, or if eight attempts have made such writes. The earlier writes all stay applied.
+ * Writes by other threads count as ordinary conflicts.
  *
  * <p><b>Contention.</b> Transactions that conflict queue for their keys and ranges, so they do not starve each other.
- * They wait up to five seconds per attempt and then proceed regardless. Other writes never queue, and can exhaust the
- * attempts of a transaction if they change what it reads faster than the function runs. An interrupt does not end a
- * transaction, and the flag stays set.
+ * They wait up to five seconds per attempt and then proceed regardless. A transaction that reads ranges and keeps
+ * another waiting for a second or two loses its place for good: others then commit without regard to it, and it may run
+ * out of attempts. Other writes never queue. They can exhaust the attempts of a transaction if they change what it
+ * reads faster than the function runs, and so can keys that keep expiring in a range that it reads. Read such data from
+ * a {@link Snapshot}. An interrupt does not end a transaction, and the flag stays set.
  *
  * <p><b>Limits.</b> Those of a batch apply: {@value Stave#MAX_VALUE_LENGTH} bytes per value written, and
  * {@value Stave#MAX_BATCH_BYTES} bytes for all writes and the keys read one by one. The values of those keys stay on

@@ -4,7 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link Transaction} gave up after {@value Transaction#MAX_ATTEMPTS} attempts, because a key or range that it had
- * read changed during each of them. None of its writes was applied, so it is safe to run it again.
+ * read changed during each of them, through a write or because a key expired. None of its writes was applied, so it is
+ * safe to run it again.
  *
  * @since 0.4
  */
@@ -20,8 +21,9 @@ public final class TransactionConflictException extends StaveException {
         super(
                 "Transaction not applied: a key or range that it read changed during each of "
                         + Transaction.MAX_ATTEMPTS
-                        + " attempts. Check that the function writes through its Transaction and not to the store,"
-                        + " make it shorter, or use transactions for the competing writes too.",
+                        + " attempts, through a write or because a key expired. Check that the function writes through"
+                        + " its Transaction and not to the store, make it shorter, or use transactions for the"
+                        + " competing writes too. Read a range whose keys keep changing or expiring from a snapshot.",
                 cause);
     }
 }

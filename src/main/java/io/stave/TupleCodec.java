@@ -73,7 +73,7 @@ final class TupleCodec<T> implements Codec<T> {
             if (!isSame(prefix.get(i), components.get(i))) {
                 throw new IllegalArgumentException(
                         "component " + (i + 1)
-                                + " of the prefix has another codec than in the keys; use the instance that was passed to Codec.tuple");
+                                + " of the keys has another codec than the one given; use the instance that was passed to Codec.tuple");
             }
         }
     }
