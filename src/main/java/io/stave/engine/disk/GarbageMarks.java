@@ -15,8 +15,10 @@ public record GarbageMarks(long low, long full, long high) {
     /** Writers do not wait for less garbage than this, however small the store. */
     private static final long MIN_HIGH = 4 << 20;
 
-    /** Optional garbage leaves 1/N of the volume free, however many stores share it. */
-    private static final int FREE_VOLUME_DIVISOR = 16;
+    /** Optional garbage leaves 1/8 of the volume to other stores, or 16 times the store's size if that is less. */
+    private static final int FREE_VOLUME_DIVISOR = 8;
+
+    private static final int FREE_STORE_SIZES = 16;
 
     /** The garbage at which merging starts, in a store with {@code kept} other bytes. */
     public static long low(MergePolicy policy, long kept, long minGarbage) {
@@ -39,8 +41,8 @@ public record GarbageMarks(long low, long full, long high) {
     }
 
     /** The most garbage beyond the low mark that fits on a volume with {@code spare} bytes available to puts. */
-    static long optionalGarbage(long spare, long volume) {
-        return Math.max(0, spare - volume / FREE_VOLUME_DIVISOR) / 2;
+    static long optionalGarbage(long spare, long volume, long total) {
+        return Math.max(0, spare - Math.min(volume / FREE_VOLUME_DIVISOR, FREE_STORE_SIZES * total)) / 4;
     }
 
     private static long atRatio(double ratio, long kept) {

@@ -5,11 +5,9 @@ import io.stave.engine.common.NanoClock;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -116,34 +114,44 @@ public final class MergeController {
 
     /** Records the bytes that are available to puts on a volume of this size. */
     public void freeSpace(long spare, long volume) {
-        optionalGarbage = GarbageMarks.optionalGarbage(spare, volume);
+        optionalGarbage = GarbageMarks.optionalGarbage(spare, volume, level().total);
     }
 
-    private record Level(long garbage, GarbageMarks marks) {}
+    /**
+     * The state of the store, in bytes.
+     *
+     * @param garbage what counts against the marks
+     * @param kept everything that is not known to be garbage
+     */
+    private record Level(long total, long garbage, long kept, long dueTombstones, GarbageMarks marks) {}
 
     private Level level() {
-        Round running = round;
+        List<Segment> listed = segments.list();
         long total = 0;
-        long kept = 0;
-        long sealed = 0;
+        long dead = 0;
         long unsealed = 0;
-        for (Segment segment : segments.list()) {
-            // An input's own count rises when the keydir is repointed, before its copy is listed.
-            Long atStart = running == null ? null : running.garbage.get(segment);
-            long dead = atStart == null ? segment.deadBytes() : atStart;
+        long damaged = 0;
+        long due = 0;
+        for (Segment segment : listed) {
             total += segment.length();
-            kept += segment.length() - dead;
-            if (running != null && atStart != null) {
-                sealed += (long) (dead * (1 - running.progress));
-            } else if (segment.state() != Segment.State.SEALED) {
-                unsealed += dead;
-            } else if (!segment.damaged()) {
-                sealed += dead;
-            }
+            dead += segment.deadBytes() + segment.liveBytes();
+            unsealed += segment.state() == Segment.State.SEALED ? 0 : segment.deadBytes();
+            damaged += segment.damaged() ? segment.deadBytes() : 0;
+            due += segment.tombstonesDue() ? segment.tombstoneBytes() : 0;
         }
+        // While the keydir is repointed, live bytes move to outputs that are not listed yet.
+        dead -= segments.all().stream().mapToLong(Segment::liveBytes).sum();
+        Round running = round;
+        // What a round has passed is still on disk, so it is only discounted if there is room for it.
+        long passed = running == null ? 0 : Math.min(running.passed(listed), optionalGarbage);
         // Garbage in the active segment cannot be merged yet.
-        long garbage = sealed + Math.max(0, unsealed - sizing.of(total));
-        return new Level(garbage, GarbageMarks.of(policy, sizing, kept, total, optionalGarbage));
+        long garbage = dead - damaged - Math.min(unsealed, sizing.of(total)) - passed;
+        return new Level(
+                total,
+                garbage,
+                total - dead,
+                due,
+                GarbageMarks.of(policy, sizing, total - dead, total, optionalGarbage));
     }
 
     /** Waits as needed before {@code bytes} are appended. Write leader only. */
@@ -235,9 +243,12 @@ public final class MergeController {
         private final Priority priority;
         private final BooleanSupplier awaited;
 
-        /** The garbage in each input when the round began. */
-        private final Map<Segment, Long> garbage;
+        private final List<Segment> inputs;
 
+        /** The garbage in the inputs when the round began. */
+        private final long gain;
+
+        private final long keptAtStart = level().kept;
         private final long grantedAtStart = granted;
         private final long grant;
         private volatile double progress;
@@ -249,10 +260,17 @@ public final class MergeController {
         private Round(List<Segment> inputs, Priority priority, BooleanSupplier awaited) {
             this.priority = priority;
             this.awaited = awaited;
-            this.garbage = inputs.stream().collect(Collectors.toMap(input -> input, Segment::deadBytes));
-            long gain = garbage.values().stream().mapToLong(Long::longValue).sum();
+            this.inputs = List.copyOf(inputs);
+            this.gain = inputs.stream().mapToLong(Segment::deadBytes).sum();
             this.grant =
                     Math.max(gain, inputs.stream().mapToLong(Segment::length).sum() / MIN_GAIN_DIVISOR) / 2;
+        }
+
+        /** The garbage that is as good as gone. A foreground round may cover the whole store, and takes too long. */
+        private long passed(List<Segment> listed) {
+            return priority != Priority.FOREGROUND && inputs.stream().anyMatch(listed::contains)
+                    ? (long) (gain * progress)
+                    : 0;
         }
 
         /** Records that this share of the round's work is done. */
@@ -302,7 +320,9 @@ public final class MergeController {
                 return hasDurableWriters() ? 0.5 : 1;
             }
             Level level = level();
-            double urgency = level.marks.urgency(level.garbage);
+            // Expired values are swept only between rounds, so any growth since this one began may be garbage too.
+            long suspected = level.dueTombstones + Math.max(0, level.kept - keptAtStart);
+            double urgency = level.marks.urgency(level.garbage + suspected);
             // The curve is flat at first, so that a busy store settles near the full mark, where merging is cheapest.
             return MIN_PACE + (1 - MIN_PACE) * urgency * urgency * urgency;
         }

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,6 +75,10 @@ public final class MergePicker {
             Tombstones tombstones,
             boolean standalone,
             @Nullable String refused) {
+        long id() {
+            return stats.id();
+        }
+
         long dead() {
             return stats.deadBytes();
         }
@@ -151,16 +156,16 @@ public final class MergePicker {
      */
     static MergePlan manual(List<Candidate> segments, @Nullable Collection<Long> chosen, Set<Long> toConvert) {
         Set<Long> missing = new HashSet<>(chosen == null ? Set.of() : chosen);
-        segments.forEach(candidate -> missing.remove(candidate.stats.id()));
+        segments.forEach(candidate -> missing.remove(candidate.id()));
         if (!missing.isEmpty()) {
             throw new IllegalArgumentException("no such segments: " + missing);
         }
-        MergePicker picker = new MergePicker(
-                segments, one -> chosen == null || chosen.contains(one.stats.id()) ? null : "not chosen");
-        Set<Candidate> eligible = new HashSet<>(picker.eligible);
+        MergePicker picker =
+                new MergePicker(segments, one -> chosen == null || chosen.contains(one.id()) ? null : "not chosen");
+        Set<Long> eligible = picker.eligible.stream().map(Candidate::id).collect(Collectors.toSet());
         List<Input> inputs = picker.inputs(candidate -> dropsTombstones(candidate, segments, eligible));
         List<Input> selected = inputs.stream()
-                .filter(input -> input.gain > 0 || toConvert.contains(input.candidate.stats.id()))
+                .filter(input -> input.gain > 0 || toConvert.contains(input.candidate.id()))
                 .toList();
         return picker.plan(inputs, selected, 0);
     }
@@ -169,13 +174,14 @@ public final class MergePicker {
      * Whether a manual merge can probably drop a segment's tombstones. It can if every segment with older records is
      * either merged too or free of garbage, because a tombstone never shadows a live record.
      */
-    private static boolean dropsTombstones(Candidate candidate, List<Candidate> segments, Set<Candidate> merged) {
+    private static boolean dropsTombstones(Candidate candidate, List<Candidate> segments, Set<Long> merged) {
         if (candidate.tombstones == Tombstones.RETAINED || candidate.stats.tombstoneBytes() == 0) {
             return false;
         }
-        List<Candidate> shadowed = segments.stream()
-                .filter(other -> other.stats.id() != candidate.stats.id() && other.dead() > 0)
+        List<Long> shadowed = segments.stream()
+                .filter(other -> other.id() != candidate.id() && other.dead() > 0)
                 .filter(other -> other.stats.minVersion() < candidate.stats.maxVersion())
+                .map(Candidate::id)
                 .toList();
         return merged.containsAll(shadowed) && (candidate.tombstones != Tombstones.NEEDED || !shadowed.isEmpty());
     }
@@ -276,7 +282,7 @@ public final class MergePicker {
             maxBytes += input.maxBytesToCopy();
             boolean fits = round.isEmpty()
                     ? maxBytes <= limits.room
-                    : bytes <= limits.length && maxBytes <= limits.room / 2 && (gain < maxGain || bytes == 0);
+                    : bytes <= limits.length && maxBytes <= limits.room / 2 && (gain < maxGain || maxBytes == 0);
             if (!fits) {
                 break;
             }
@@ -287,9 +293,10 @@ public final class MergePicker {
     }
 
     private MergePlan plan(List<Input> inputs, List<Input> selected, long savedHeaders) {
-        Set<Input> chosen = new HashSet<>(selected);
+        // By id, because comparing records leaks the class loader on Java 17.
+        Set<Long> chosen = selected.stream().map(input -> input.candidate.id()).collect(Collectors.toSet());
         for (Input input : inputs) {
-            if (!chosen.contains(input)) {
+            if (!chosen.contains(input.candidate.id())) {
                 exclude(input.candidate, reason(input, !selected.isEmpty()));
             }
         }
@@ -311,6 +318,6 @@ public final class MergePicker {
     }
 
     private void exclude(Candidate candidate, String reason) {
-        excluded.add(new Exclusion(candidate.stats.id(), candidate.stats.fileName(), reason));
+        excluded.add(new Exclusion(candidate.id(), candidate.stats.fileName(), reason));
     }
 }

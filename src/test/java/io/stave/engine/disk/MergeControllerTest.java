@@ -32,8 +32,7 @@ class MergeControllerTest {
     private static final long GROUP_TIMEOUT = GROUP * MergeController.MAX_WAIT_NANOS_PER_BYTE;
 
     private final TestNanoClock time = new TestNanoClock();
-    private final Segment segment =
-            TestSegments.sealed(LogFile.STORE, 1, new SimulatedDirectory().allocate(1), STORE, 9);
+    private final Segment segment = sealed(1, STORE);
     private final LiveSegments segments = new LiveSegments(List.of(segment));
     private Runnable whileSleeping = () -> {};
     private boolean inUse = true;
@@ -130,9 +129,9 @@ class MergeControllerTest {
     @Test
     void highMarkShrinksWithTheFreeSpace() {
         garbage(0.3);
-        controller.freeSpace(VOLUME / 16 + 40 * MIB, VOLUME);
+        controller.freeSpace(16 * STORE + 80 * MIB, VOLUME);
         assertFalse(writersWait());
-        controller.freeSpace(VOLUME / 16, VOLUME);
+        controller.freeSpace(STORE, 8 * STORE);
         assertTrue(writersWait(), "the rest of the volume is left to other stores");
     }
 
@@ -147,16 +146,71 @@ class MergeControllerTest {
                 < 20_000);
     }
 
+    private boolean isThrottled() {
+        controller.admit(STORE, false);
+        return controller.throttling();
+    }
+
     @Test
     void garbageThatTheRoundHasPassedDoesNotCount() {
         garbage(0.5);
-        try (Round round = begin(Priority.FOREGROUND)) {
+        try (Round round = begin(Priority.URGENT)) {
             round.progress(0.4);
-            garbage(1 - 1.0 / 1024); // the keydir is being repointed
-            controller.admit(STORE, false);
-            assertFalse(controller.throttling());
+            assertFalse(isThrottled());
+            controller.freeSpace(0, VOLUME);
+            garbage(0.3);
+            assertTrue(isThrottled(), "it is still on a disk that has no room for it");
         }
-        assertTrue(writersWait(), "a round that has ended no longer counts");
+    }
+
+    @Test
+    void manualMergeDoesNotHideGarbage() {
+        garbage(0.3);
+        try (Round round = begin(Priority.FOREGROUND)) {
+            round.progress(0.9);
+            garbage(0.5);
+            assertTrue(isThrottled());
+        }
+    }
+
+    @Test
+    void repointingAndCommittingDoNotChangeTheGarbage() {
+        Segment other = sealed(3, STORE);
+        other.addLive(other.deadBytes() / 2);
+        segments.add(other);
+        garbage(0.5);
+        try (Round round = begin(Priority.URGENT)) {
+            round.progress(1);
+            Segment copy = sealed(2, segment.liveBytes() + SegmentHeader.LENGTH);
+            segments.join(copy);
+            copy.addLive(segment.liveBytes());
+            segment.addLive(-segment.liveBytes());
+            assertFalse(isThrottled());
+            segments.swap(List.of(segment), List.of(copy));
+            other.addLive(-other.liveBytes() / 2);
+            assertTrue(isThrottled(), "the inputs are gone, and must not be discounted twice");
+        }
+    }
+
+    private static Segment sealed(long id, long length) {
+        return TestSegments.sealed(LogFile.STORE, id, new SimulatedDirectory().allocate(1), length, 9);
+    }
+
+    @Test
+    void tombstonesAndGrowthDuringARoundRaiseThePace() {
+        garbage(0.23);
+        try (Round round = begin(Priority.BACKGROUND)) {
+            Segment unswept = sealed(2, STORE);
+            unswept.addLive(unswept.deadBytes());
+            segments.add(unswept);
+            time.now += 2 * MILLI;
+            round.progress(0);
+            assertEquals(0, time.slept);
+            segments.remove(unswept);
+        }
+        segment.addLive(-STORE / 2);
+        segment.addTombstone(STORE / 2);
+        assertEquals(1, pace(Priority.BACKGROUND));
     }
 
     @Test
@@ -283,7 +337,7 @@ class MergeControllerTest {
 
     @Test
     void pauseEndsWhenGarbageRisesOrTheRoundIsAwaited() {
-        Segment other = TestSegments.sealed(LogFile.STORE, 2, new SimulatedDirectory().allocate(1), 2 * STORE, 9);
+        Segment other = sealed(2, 2 * STORE);
         for (Runnable event : List.<Runnable>of(() -> awaited = true, () -> segments.add(other))) {
             awaited = false;
             garbage(0.23);

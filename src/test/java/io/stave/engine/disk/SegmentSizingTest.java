@@ -46,7 +46,7 @@ class SegmentSizingTest {
         assertEquals(6 * MIB, length(256 * MIB, volume, 192 * MIB));
         assertEquals(6 * MIB, length(256 * MIB, volume, 255 * MIB), "whole blocks of the page cache");
         assertEquals(256 * MIB, length(256 * MIB, volume, 8192 * MIB));
-        assertEquals(256 * MIB, length(256 * MIB, volume, 40_960 * MIB));
+        assertEquals(256 * MIB, length(256 * MIB, volume, 40_944 * MIB));
     }
 
     @Test
@@ -57,8 +57,8 @@ class SegmentSizingTest {
         long volume = 1000 * 1024 * MIB;
         SegmentSizing sizing = new SegmentSizing(segments, MergePolicy.automatic(), 256 * MIB, volume);
         assertEquals(32 * MIB, sizing.ofLog(), "the segment is all garbage");
-        segment.addLive((int) (960 * MIB));
-        assertEquals(32 * MIB, sizing.ofLog(), "a sixteenth of the segment is garbage");
+        segment.addLive((int) (944 * MIB));
+        assertEquals(32 * MIB, sizing.ofLog(), "more than a quarter of the low mark is garbage");
         segment.addLive((int) (20 * MIB));
         assertEquals(128 * MIB, sizing.ofLog());
         assertEquals(32 * MIB, sizing.now(), "the space that a merge needs does not change");

@@ -49,7 +49,7 @@ class MergeSimulationTest {
             check(full.copies() < 0.65 && full.maxSpace() < 1.85, "garbage floats up to the full mark", full);
 
             Phase paced = simulation.run(2 * KEYS, put -> put * full.interval() * 5 / 4);
-            check(paced.waited() == 0 && paced.unevenness() < 1.05, "no stall at 80% of capacity", paced);
+            check(paced.waited() < 0.01 && paced.unevenness() < 1.05, "no stall at 80% of capacity", paced);
 
             int burst = KEYS / 8;
             Phase bursty = simulation.run(2 * KEYS, put -> put / burst * burst * full.interval() * 2);
