@@ -10,6 +10,7 @@ import io.stave.engine.merge.MergeSimulation.Phase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.IntToLongFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,7 +53,9 @@ class MergeSimulationTest {
             check(paced.waited() < 0.01 && paced.unevenness() < 1.05, "no stall at 80% of capacity", paced);
 
             int burst = KEYS / 8;
-            Phase bursty = simulation.run(2 * KEYS, put -> put / burst * burst * full.interval() * 2);
+            IntToLongFunction bursts = put -> put / burst * burst * full.interval() * 2;
+            simulation.run(KEYS, bursts); // the first ones find the store near its high mark
+            Phase bursty = simulation.run(2 * KEYS, bursts);
             check(bursty.waited() == 0, "no stall in bursts at half of capacity", bursty);
 
             simulation.run(KEYS / 2, put -> put * full.interval() * 30);
