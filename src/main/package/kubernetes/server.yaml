@@ -1,4 +1,4 @@
-# A standalone server. Create the Secret stave-tls first: see docs/OPERATIONS.md.
+# A standalone server. Create the Secret stave-tls first: see docs/DEPLOYMENT.md.
 apiVersion: v1
 kind: Service
 metadata:

@@ -7,15 +7,17 @@ import io.stave.docs.Pages.Block;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compiles and runs every example in the guide, each as one method of a generated class. */
+/** Compiles and runs every example of the guide and the integrations, each as one method of a generated class. */
 class GuideExamplesTest {
 
     /** Declares what the examples use without declaring. Chunks are short, so that blobs can be small. */
     private static final String FRAME = """
+            import com.google.protobuf.Timestamp;
             import io.micrometer.core.instrument.*;
             import io.micrometer.core.instrument.simple.*;
             import io.stave.*;
@@ -28,6 +30,7 @@ class GuideExamplesTest {
             import java.time.*;
             import java.util.*;
             import java.util.concurrent.*;
+            import java.util.concurrent.atomic.*;
             import org.springframework.boot.health.contributor.*;
             import org.springframework.cache.*;
             import org.springframework.cache.annotation.*;
@@ -35,7 +38,7 @@ class GuideExamplesTest {
             import org.springframework.stereotype.*;
 
             class Guide {
-                static Path path, backup, restored;
+                static Path path, backup, restored, temporaryDirectory;
                 static Stave store;
                 static byte[] key = {1}, otherKey = {2}, prefix = {}, value = {3}, newValue = {4}, counter = {5};
                 static InputStream inputStream = new ByteArrayInputStream(new byte[5000]);
@@ -77,12 +80,13 @@ class GuideExamplesTest {
                     path = Path.of(args[0], "path");
                     backup = Path.of(args[0], "backup");
                     restored = Path.of(args[0], "restored");
+                    temporaryDirectory = Path.of(args[0], "temporary");
                     Options options = Options.defaults().blobThreshold(1000).blobChunkLength(512);
                     try (Stave opened = Stave.open(Path.of(args[0], "store"), options)) {
                         store = opened;
             """;
 
-    /** Finds the guide's classes by component scanning, as a user's application does. */
+    /** Finds the examples' classes by component scanning, as a user's application does. */
     private static final String APPLICATION = """
             package com.shop;
 
@@ -142,7 +146,7 @@ class GuideExamplesTest {
     @Tag("long")
     @Test
     void springExamplesWorkInASpringBootApplication(@TempDir Path directory) throws Exception {
-        String examples = Pages.page("docs/GUIDE.md").blocks("java").stream()
+        String examples = Pages.page("docs/INTEGRATIONS.md").blocks("java").stream()
                 .map(block -> String.join("\n", block.lines()))
                 .filter(code -> code.contains("@Component") || code.contains("@EnableCaching"))
                 .collect(Collectors.joining("\n"));
@@ -155,7 +159,9 @@ class GuideExamplesTest {
 
     @Test
     void guideExamplesCompileAndRun(@TempDir Path directory) throws Exception {
-        List<Block> examples = Pages.page("docs/GUIDE.md").blocks("java");
+        List<Block> examples = Stream.of("docs/GUIDE.md", "docs/INTEGRATIONS.md")
+                .flatMap(name -> Pages.page(name).blocks("java").stream())
+                .toList();
         assertTrue(examples.size() > 10, "only " + examples.size() + " examples were found");
         StringBuilder source = new StringBuilder(FRAME);
         for (int i = 0; i < examples.size(); i++) {
@@ -173,7 +179,9 @@ class GuideExamplesTest {
                 "tea/green changed to 200",
                 "paid: true, bob has 30",
                 "seats sold: 3",
-                "[Order[id=1, customer=ann, item=tea]]");
+                "[Order[id=1, customer=ann, item=tea]]",
+                "Price[cents=200, currency=EUR]",
+                "expired: true");
         assertTrue(printed.lines().toList().containsAll(expected), printed);
     }
 }

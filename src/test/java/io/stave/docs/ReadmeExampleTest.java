@@ -1,15 +1,13 @@
 package io.stave.docs;
 
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
 
-import io.stave.Entry;
+import io.stave.Codec;
 import io.stave.Stave;
 import io.stave.docs.Pages.Block;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,12 +22,13 @@ class ReadmeExampleTest {
         Path store = directory.resolve("store");
         String printed = ExampleCode.run(directory, "Hello", example(), store);
 
-        assertEquals("Hello, moon", printed.strip());
+        assertEquals("7 in stock", printed.strip());
         try (Stave reopened = Stave.open(store)) {
-            Entry entry = reopened.getEntry("planet".getBytes(StandardCharsets.UTF_8));
-            assertNotNull(entry);
-            assertArrayEquals("moon".getBytes(StandardCharsets.UTF_8), entry.value());
-            assertEquals(2, entry.version(), "the put was version 1, the compare-and-set version 2");
+            assertEquals(
+                    Map.of("in stock", 7L, "sold", 3L),
+                    Map.copyOf(reopened.space("books")
+                            .typed(Codec.STRING, Codec.LONG)
+                            .asMap()));
         }
     }
 
