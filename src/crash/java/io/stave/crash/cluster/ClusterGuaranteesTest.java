@@ -284,7 +284,7 @@ class ClusterGuaranteesTest {
     /** The errors that the clients tolerate must be exactly those in the documentation's tables. */
     @Test
     void toleratedErrorCodesMatchTheDocumentation() throws IOException {
-        String http = Files.readString(Path.of("docs/SERVER.md"));
+        String http = Files.readString(Path.of("docs/HTTP.md"));
         KnownErrors.HTTP.forEach((status, codes) -> codes.forEach(code -> assertTrue(
                 http.lines().anyMatch(line -> line.startsWith("| " + status + " |") && line.contains("`" + code + "`")),
                 status + " " + code)));
