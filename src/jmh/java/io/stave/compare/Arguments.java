@@ -2,7 +2,6 @@ package io.stave.compare;
 
 import io.stave.compare.peer.Peer;
 import io.stave.compare.peer.Peers;
-import io.stave.compare.result.Measurement;
 import io.stave.compare.work.PhasedWorkload;
 import io.stave.compare.work.Workload;
 import io.stave.compare.work.Workloads;
@@ -13,7 +12,6 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 
 /**
  * The options of a benchmark run.
@@ -106,7 +104,7 @@ record Arguments(
         return parse(Map.of("peers", "stave,rocksdb,lmdb", "keys", "1k,10M,100M"), words);
     }
 
-    static Arguments parse(Map<String, String> overrides, List<String> words) {
+    private static Arguments parse(Map<String, String> overrides, List<String> words) {
         Map<String, String> options = new LinkedHashMap<>(DEFAULTS);
         options.putAll(overrides);
         for (String word : words) {
@@ -191,22 +189,6 @@ record Arguments(
         facts.put("command prefix", wrap);
         facts.values().removeIf(String::isEmpty);
         return facts;
-    }
-
-    /** {@return whether this run replaces a measurement} Phased workloads are replaced for all peers and sizes. */
-    boolean covers(Measurement one) {
-        boolean selected = peers.stream().anyMatch(peer -> peer.name().equals(one.peer()))
-                && keys.contains(one.keys())
-                && values.contains(one.valueBytes());
-        return works.stream()
-                .anyMatch(work -> work.name().equals(one.work()) && (selected || work instanceof PhasedWorkload));
-    }
-
-    /** {@return what these arguments select, as options} */
-    String scope() {
-        return "`--works=" + works.stream().map(Workload::name).collect(Collectors.joining(","))
-                + " --peers=" + peers.stream().map(Peer::name).collect(Collectors.joining(","))
-                + " --value=" + values.stream().map(String::valueOf).collect(Collectors.joining(",")) + "`";
     }
 
     private static String fileName(String path) {

@@ -10,14 +10,14 @@ import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 
 /** Compares Stave with other stores. {@link #USAGE} lists the subcommands. */
 public final class Bench {
     private static final String USAGE = """
             ./bench quick                     five minutes: fewer keys, peers and workloads, one round
-            ./bench publish                   all parts of the published results, with their pages and chart
-            ./bench publish PART...           those parts; keeps the other results, unless all of in-memory is repeated
-            ./bench publish --works=LIST      repeats some in-memory workloads; also --peers= and --value=
+            ./bench publish                   the first four parts, with their pages and charts: 30 minutes; needs root
+            ./bench publish PART...           those parts; keeps the results of the others
             ./bench run [PART...] [options]   parts or selected workloads, written only to a JSON file
             ./bench restart [options]         open and close with up to 100 million keys: 15 minutes, 16 GB of disk
             ./bench compression DIRECTORY     disk use and gets with zstd; reads "apt-cache dumpavail" from standard input
@@ -28,13 +28,13 @@ public final class Bench {
             ./bench kafka [RECORDS [NAME]]    the stores of Kafka Streams against its RocksDB: 20 minutes
             ./bench report [RUN.json [DOCS]]  the pages and charts from saved results, by default the published ones
             parts (options after a part's name apply only to it):
-              in-memory      loads, gets and overwrites with 2 million keys: 25 minutes, 10 GB of disk
+              in-memory      loads, gets, overwrites and durable puts with a million keys: 14 minutes, 5 GB of disk
+              beyond-memory  reads and durable overwrites on 3 GB in a cgroup of --memory=700 MiB:
+                             8 minutes, 10 GB of disk; needs root
+              scans          short scans and snapshots with a million keys: 4 minutes
               long-run       overwrites at 100%, 80% and 50% of each store's maximum rate, with latency and disk use,
-                             in 40 intervals of --seconds=6: 15 minutes, 20 GB of disk
-              scans          short scans and snapshots with a million keys: 7 minutes
-              large-scans    the same with 100 million keys: 20 minutes, 20 GB of disk, 16 GB of memory
-              beyond-memory  --works=cold-reads,cold-durable on 10 GB in a cgroup of --memory=2048 MiB:
-                             30 minutes, 64 GB of disk; needs root
+                             in 40 intervals of --seconds=1.5: 4 minutes, 5 GB of disk
+              large-scans    gets, scans and snapshots with 100 million keys: 20 minutes, 20 GB of disk, 16 GB of memory
             options (lists are comma-separated): --peers= --works= --keys= --value= --rounds= --seconds=
               --timeout=SECONDS --heap=1g --dir=WHERE --out=FILE --jdk=HOME --jdk22=HOME --halodb=JAR
               --docs=WHERE publish writes to
@@ -50,10 +50,7 @@ public final class Bench {
         try {
             switch (verb) {
                 case "run" ->
-                    end(
-                            Part.split(rest).isEmpty()
-                                    ? run(Arguments.parse(rest))
-                                    : run(parse(Part.split(rest)), Run.NOTHING));
+                    end(Part.split(rest).isEmpty() ? run(Arguments.parse(rest)) : run(parse(Part.split(rest)), false));
                 case "quick" -> end(run(Arguments.quick(rest)));
                 case "publish" -> end(publish(rest));
                 case "restart" -> RestartBench.run(Arguments.restart(rest));
@@ -71,7 +68,7 @@ public final class Bench {
     }
 
     private static Run run(Arguments arguments) throws Exception {
-        Run run = new Coordinator(arguments, Selection.ALL, System.out).run(Run.NOTHING, false, arguments.output());
+        Run run = new Coordinator(arguments, Selection.ALL, System.out).run(soFar -> soFar.write(arguments.output()));
         System.out.println("results: " + arguments.output());
         return run;
     }
@@ -79,21 +76,9 @@ public final class Bench {
     private static Run publish(List<String> words) throws Exception {
         Map<Part, List<String>> options = Part.split(words);
         if (options.isEmpty()) {
-            boolean sized = words.stream().anyMatch(word -> word.startsWith("--keys="));
-            List<Part> implied = sized || selectsSome(words) ? List.of(Part.IN_MEMORY) : List.of(Part.values());
-            implied.forEach(part -> options.put(part, words));
+            Part.DEFAULT.forEach(part -> options.put(part, words));
         }
-        Map<Part, Arguments> parts = parse(options);
-        Path docs = parts.values().iterator().next().docs();
-        Path saved = docs.resolve(Report.DATA);
-        boolean partial = !options.containsKey(Part.IN_MEMORY) || selectsSome(options.get(Part.IN_MEMORY));
-        Run run = run(parts, partial && Files.exists(saved) ? Run.read(saved) : Run.NOTHING);
-        report(run, docs);
-        return run;
-    }
-
-    private static boolean selectsSome(List<String> options) {
-        return options.stream().anyMatch(word -> word.matches("--(works|peers|value)=.*"));
+        return run(parse(options), true);
     }
 
     /** Checks the options of all parts before the first one runs. */
@@ -106,14 +91,22 @@ public final class Bench {
         return parts;
     }
 
-    private static Run run(Map<Part, Arguments> parts, Run before) throws Exception {
-        // An interrupted run leaves the published results alone, and its own in the output file.
-        Path output = parts.values().iterator().next().output();
-        System.out.println("results so far: " + output);
-        Run run = before;
-        for (Map.Entry<Part, Arguments> part : parts.entrySet()) {
-            boolean continued = before.facts().isEmpty() && !run.facts().isEmpty();
-            run = new Coordinator(part.getValue(), part.getKey().selection(), System.out).run(run, continued, output);
+    /** Publishes each part as soon as it ends, so an interrupted run keeps the finished ones. */
+    private static Run run(Map<Part, Arguments> parts, boolean publish) throws Exception {
+        Arguments first = parts.values().iterator().next();
+        Path saved = first.docs().resolve(Report.DATA);
+        System.out.println("results so far: " + first.output());
+        Run run = publish && Files.exists(saved) ? Run.read(saved) : Run.NOTHING;
+        for (Part part : parts.keySet()) {
+            long start = System.nanoTime();
+            Run before = run;
+            UnaryOperator<Run> combine = results -> before.with(part.toString(), part::owns, results);
+            run = combine.apply(new Coordinator(parts.get(part), Part::includes, System.out)
+                    .run(soFar -> combine.apply(soFar).write(first.output())));
+            System.out.println(part + " took " + (System.nanoTime() - start) / 1_000_000_000 + " s");
+            if (publish) {
+                report(run, first.docs());
+            }
         }
         return run;
     }

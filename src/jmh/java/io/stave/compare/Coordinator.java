@@ -24,15 +24,20 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Runs the selected workloads against all peers, round by round, and rewrites the result file after each peer. */
+/** Runs the selected workloads against all peers, round by round, and saves the results after each peer. */
 final class Coordinator {
     static final long SEED = 20_260_101;
 
     /** Chooses among the combinations of a run's arguments. */
     interface Selection {
-        Selection ALL = (work, peer, way, valueBytes) -> true;
+        Selection ALL = (work, peer, way) -> true;
 
-        boolean includes(String work, String peer, WriteMethod way, int valueBytes);
+        boolean includes(String work, String peer, WriteMethod way);
+    }
+
+    /** Saves the results so far. */
+    interface Checkpoint {
+        void save(Run run) throws IOException;
     }
 
     private final Arguments arguments;
@@ -51,28 +56,10 @@ final class Coordinator {
         launcher = new Launcher(arguments, scratch.resolve("stderr"));
     }
 
-    /**
-     * Returns the earlier run with the selected measurements replaced.
-     *
-     * @param continued whether {@code before} holds only earlier parts of the same run
-     */
-    Run run(Run before, boolean continued, Path output) throws IOException, InterruptedException {
+    Run run(Checkpoint checkpoint) throws IOException, InterruptedException {
         Map<String, String> facts = new LinkedHashMap<>(Machine.facts(arguments.directory()));
         facts.putAll(arguments.facts());
-        measurements.addAll(before.measurements());
-        measurements.removeIf(arguments::covers);
-        Map<String, String> allFacts =
-                new LinkedHashMap<>(continued ? before.facts() : before.factsWith(facts, arguments.scope()));
-        Run run = new Run(allFacts, before.peersWith(peerFacts()), measurements);
-        for (Workload work : arguments.works()) {
-            if (!Workloads.all().contains(work)) {
-                // It belongs to another part than the one that the run's facts describe.
-                String heap = arguments.heap().isEmpty() ? "" : ", heap " + arguments.heap();
-                allFacts.put(
-                        work.name(),
-                        Run.origin(facts) + ", " + arguments.seconds() + " seconds per timed workload" + heap);
-            }
-        }
+        Run run = new Run(facts, peerFacts(), measurements);
         Thread interrupted = new Thread(() -> Directories.deleteQuietly(scratch));
         Runtime.getRuntime().addShutdownHook(interrupted);
         try {
@@ -81,14 +68,14 @@ final class Coordinator {
                     for (int valueBytes : arguments.values()) {
                         for (Peer peer : inTurn(arguments.peers(), round)) {
                             new Chain(round, peer, keys, valueBytes).run();
-                            run.write(output);
+                            checkpoint.save(run);
                         }
                     }
                 }
             }
             for (long keys : arguments.keys()) {
                 for (int valueBytes : arguments.values()) {
-                    runPhased(keys, valueBytes, run, output);
+                    runPhased(keys, valueBytes, run, checkpoint);
                 }
             }
         } finally {
@@ -98,13 +85,14 @@ final class Coordinator {
         return run;
     }
 
-    private void runPhased(long keys, int valueBytes, Run run, Path output) throws IOException, InterruptedException {
+    private void runPhased(long keys, int valueBytes, Run run, Checkpoint checkpoint)
+            throws IOException, InterruptedException {
         Path root = scratch.resolve("shared");
         SharedStores stores = new SharedStores(arguments, launcher, root, keys, valueBytes);
         SharedStores.Recorder recorder = measurement -> {
             measurements.add(measurement);
             out.println(Progress.line(measurement));
-            run.write(output);
+            checkpoint.save(run);
         };
         for (Workload work : arguments.works()) {
             if (work instanceof PhasedWorkload phased) {
@@ -170,7 +158,7 @@ final class Coordinator {
                     continue;
                 }
                 for (WriteMethod way : work.ways(peer)) {
-                    if (!selection.includes(work.name(), peer.name(), way, valueBytes)) {
+                    if (!selection.includes(work.name(), peer.name(), way)) {
                         continue;
                     }
                     String why = whyNot(work);
@@ -215,9 +203,8 @@ final class Coordinator {
         /** Runs the load although it was not selected, only for the store that it leaves. */
         private void prepare() throws IOException, InterruptedException {
             Files.createDirectories(loaded);
-            noStore = problem(
-                    Workloads.LOAD,
-                    launcher.run(Workloads.LOAD, context(peer.ways().get(0), loaded)));
+            Context withoutWarmUp = new Context(peer, peer.ways().get(0), loaded, keys, valueBytes, 0, SEED + round, 0);
+            noStore = problem(Workloads.LOAD, launcher.run(Workloads.LOAD, withoutWarmUp));
         }
 
         private static String problem(String work, Launcher.Ended ended) {

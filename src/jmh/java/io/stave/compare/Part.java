@@ -1,5 +1,7 @@
 package io.stave.compare;
 
+import io.stave.compare.peer.WriteMethod;
+import io.stave.compare.result.Measurement;
 import io.stave.compare.work.Workload;
 import io.stave.compare.work.Workloads;
 import java.util.ArrayList;
@@ -8,40 +10,26 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** A part of the published results, with its own data size and stores. Each can be run alone. */
 enum Part {
-    IN_MEMORY(Published.OPTIONS),
-    LONG_RUN(Map.of(
-            "works", "long-run",
-            "peers", "stave,rocksdb-tuned,rocksdb-blob",
-            "value", "1000",
-            "rounds", "1",
-            "seconds", "6")),
-    SCANS(Map.of("works", "scans", "peers", "stave,rocksdb-tuned,lmdb", "keys", "1M", "value", "50", "seconds", "3")),
-    LARGE_SCANS(Map.of(
-            "works",
-            "large-scans",
-            "peers",
-            "stave,rocksdb-tuned,lmdb",
-            "keys",
-            "100M",
-            "value",
-            "20",
-            "seconds",
-            "3")),
-    BEYOND_MEMORY(Map.of(
-            "works", "cold-reads,cold-durable",
-            "peers", "stave,rocksdb-tuned,rocksdb-blob,lmdb,limit",
-            "keys", "10M",
-            "value", "1000",
-            "seconds", "4",
-            "heap", "256m"));
+    IN_MEMORY("--works=durable-1,durable-64,load,get-1,ycsb-a,overwrite --peers=stave,rocksdb-tuned,chronicle-map"
+            + " --keys=1M --value=1000 --seconds=4 --timeout=240"),
+    BEYOND_MEMORY("--works=cold-reads,cold-durable --peers=stave,rocksdb-tuned"
+            + " --keys=3M --value=1000 --memory=700 --heap=256m --seconds=4 --timeout=420"),
+    SCANS("--works=scans --peers=stave,rocksdb-tuned,lmdb --keys=1M --value=50 --seconds=4 --timeout=240"),
+    LONG_RUN(
+            "--works=long-run --peers=stave,rocksdb-tuned,rocksdb-blob --keys=750k --value=1000 --rounds=1 --seconds=1.5"),
+    LARGE_SCANS("--works=large-scans --peers=stave,rocksdb-tuned,lmdb --keys=100M --value=20 --seconds=4");
 
-    private final Map<String, String> defaults;
+    /** The parts that run if none is named. Together, they fit into half an hour on two CPUs. */
+    static final List<Part> DEFAULT = List.of(IN_MEMORY, BEYOND_MEMORY, SCANS, LONG_RUN);
 
-    Part(Map<String, String> defaults) {
-        this.defaults = defaults;
+    private final List<String> defaults;
+
+    Part(String defaults) {
+        this.defaults = List.of(defaults.split(" "));
     }
 
     /** Returns the options of each part that is named: those before the first part, and those that follow its name. */
@@ -67,18 +55,26 @@ enum Part {
     }
 
     Arguments arguments(List<String> options) {
-        Arguments arguments = Arguments.parse(defaults, options);
-        List<Workload> own = this == IN_MEMORY
-                ? Workloads.all()
-                : Arguments.parse(defaults, List.of()).works();
-        if (!own.containsAll(arguments.works())) {
+        Arguments arguments = Arguments.parse(
+                Stream.concat(defaults.stream(), options.stream()).toList());
+        if (!works().containsAll(arguments.works())) {
             throw new IllegalArgumentException("--works names a workload that is not in the part " + this);
         }
         return arguments;
     }
 
-    Coordinator.Selection selection() {
-        return this == IN_MEMORY ? Published::includes : Coordinator.Selection.ALL;
+    private List<Workload> works() {
+        return this == IN_MEMORY ? Workloads.all() : Arguments.parse(defaults).works();
+    }
+
+    boolean owns(Measurement one) {
+        return works().stream().anyMatch(work -> work.name().equals(one.work()));
+    }
+
+    /** To save time, parts use only single puts, and measure Chronicle Map only in its best workloads. */
+    static boolean includes(String work, String peer, WriteMethod way) {
+        boolean writes = work.equals(Workloads.LOAD) || work.equals(Workloads.OVERWRITE);
+        return way == WriteMethod.PUT && (writes || !peer.equals("chronicle-map"));
     }
 
     @Override

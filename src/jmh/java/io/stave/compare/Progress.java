@@ -32,12 +32,23 @@ final class Progress {
         }
         Map<String, Double> figures = one.figures();
         if (Workloads.named(one.work()) instanceof PhasedWorkload work) {
-            return what + String.format(Locale.ROOT, "  (%.1f s)", one.seconds()) + phases(work, figures);
+            return what + times(one) + phases(work, figures);
         }
         String figure = figures.containsKey("openSeconds")
                 ? String.format(Locale.ROOT, "%,12.3f s", figures.get("openSeconds"))
                 : String.format(Locale.ROOT, "%,12.0f /s", figures.get(Results.RATE));
-        return what + figure + String.format(Locale.ROOT, "  (%.1f s)", one.seconds());
+        return what + figure + times(one) + compiling(figures.get(Results.COMPILING_SHARE));
+    }
+
+    private static String times(Measurement one) {
+        Double warmUp = one.figures().get(Results.WARM_UP_SECONDS);
+        return warmUp == null
+                ? String.format(Locale.ROOT, "  (%.1f s)", one.seconds())
+                : String.format(Locale.ROOT, "  (%.1f s, warm-up %.1f s)", one.seconds(), warmUp);
+    }
+
+    private static String compiling(Double share) {
+        return share == null ? "" : String.format(Locale.ROOT, "  JIT %.0f%%", 100 * share);
     }
 
     private static String phases(PhasedWorkload work, Map<String, Double> figures) {
@@ -45,12 +56,13 @@ final class Progress {
                 .filter(phase -> figures.containsKey(phase.figure(Results.RATE)))
                 .map(phase -> String.format(
                         Locale.ROOT,
-                        "%n    %-42s%,11.0f /s %,8.1f µs CPU %,8.0f B read %,8.0f B written",
+                        "%n    %-42s%,11.0f /s %,8.1f µs CPU %,8.0f B read %,8.0f B written%s",
                         phase.title(),
                         figures.get(phase.figure(Results.RATE)),
                         figures.get(phase.figure("cpuMicros")),
                         figures.get(phase.figure("diskReadBytes")),
-                        figures.get(phase.figure("diskWrittenBytes"))))
+                        figures.get(phase.figure("diskWrittenBytes")),
+                        compiling(figures.get(phase.figure(Results.COMPILING_SHARE)))))
                 .collect(Collectors.joining());
     }
 }

@@ -1,6 +1,7 @@
 package io.stave.compare;
 
 import io.stave.compare.peer.LimitPeer;
+import io.stave.compare.peer.Mode;
 import io.stave.compare.peer.Peer;
 import io.stave.compare.peer.Peers;
 import io.stave.compare.peer.WriteMethod;
@@ -67,7 +68,8 @@ final class SharedStores {
             prepared.put(peer, prepare(work, peer));
             out.printf(Locale.ROOT, "prepared %s for %s (%.1f s)%n", peer.name(), work.name(), secondsSince(start));
         }
-        if (work.beyondMemory()) {
+        if (work.beyondMemory() && work.mode() == Mode.UNFORCED) {
+            // Only reads depend on which files a hypervisor has cached.
             for (Peer peer : owners(peers)) {
                 MemoryCgroup.readFromDisk(context(work, peer, 0).directory());
             }
@@ -111,7 +113,7 @@ final class SharedStores {
             filled.put(peer, launcher.run(FillWorkload.FILL.name(), context));
         }
         Launcher.Ended ended = filled.get(peer);
-        if (ended.status() == Status.OK && work.needs() == Workload.Needs.OVERWRITTEN) {
+        if (ended.status() == Status.OK && work.needs() == Workload.Needs.OVERWRITTEN && peer.needsAging()) {
             ended = launcher.run(FillWorkload.AGE.name(), context);
         }
         MemoryCgroup.evict(context.directory()); // makes room for the next store

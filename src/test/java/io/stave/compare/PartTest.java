@@ -2,6 +2,7 @@ package io.stave.compare;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
@@ -17,12 +18,18 @@ class PartTest {
 
     @Test
     void dataThatFitsIntoTheMemoryLimitIsRejected() {
-        assertThrows(IllegalArgumentException.class, () -> Part.BEYOND_MEMORY.arguments(List.of("--keys=2M")));
+        assertThrows(IllegalArgumentException.class, () -> Part.BEYOND_MEMORY.arguments(List.of("--keys=500k")));
         assertEquals(
                 400,
                 Part.BEYOND_MEMORY
                         .arguments(List.of("--keys=2M", "--memory=400"))
                         .memoryMebibytes());
+    }
+
+    @Test
+    void publishedDataIsAtLeastFourTimesTheMemory() {
+        Arguments arguments = Part.BEYOND_MEMORY.arguments(List.of());
+        assertTrue(arguments.keys().get(0) * arguments.values().get(0) >= 4 * (arguments.memoryMebibytes() << 20));
     }
 
     @Test

@@ -28,6 +28,11 @@ public interface Peer {
         return false;
     }
 
+    /** Whether overwrites cost more once garbage has built up, so that a new store has to be aged first. */
+    default boolean needsAging() {
+        return true;
+    }
+
     /** Whether every get verifies a checksum over the value it returns. */
     default boolean verifiesOnGet() {
         return false;

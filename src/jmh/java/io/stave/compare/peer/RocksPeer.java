@@ -99,6 +99,12 @@ final class RocksPeer extends NamedPeer {
         return settings;
     }
 
+    /** A load in random order already leaves the levels in their steady shape; only blob files collect garbage. */
+    @Override
+    public boolean needsAging() {
+        return form == Variant.BLOB;
+    }
+
     @Override
     public boolean verifiesOnGet() {
         return true;

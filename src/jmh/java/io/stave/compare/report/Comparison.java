@@ -17,18 +17,28 @@ import io.stave.compare.work.PhasedWorkload;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** The results of all stores for one topic, data size and memory limit, which is 0 if there is none. */
 record Comparison(Run run, Cells cells, Topic topic, long keys, int valueBytes, long memoryBytes) {
-    /** The sections of the report, in order. */
+    /** Smaller differences are within the variation between runs. */
+    static final double CLEARLY = 1.1;
+
+    /** A rate is marked if the JIT compiler was busy for a larger share of its measurement. */
+    static final double MAX_COMPILING_SHARE = 0.1;
+
+    static final String UNSETTLED = "†";
+
+    /** The sections of the report, in order. Each shows one part of the benchmarks. */
     enum Topic {
         IN_MEMORY("In memory"),
         LONG_RUN("Sustained overwrites"),
         BEYOND_MEMORY("More data than memory"),
-        SCANS("Short scans and snapshots");
+        SCANS("Short scans and snapshots"),
+        LARGE_SCANS("Scans of a large store");
 
         final String title;
 
@@ -37,11 +47,21 @@ record Comparison(Run run, Cells cells, Topic topic, long keys, int valueBytes, 
         }
 
         static Topic of(Measurement one) {
-            return PhasedWorkload.ALL.stream()
-                    .filter(work -> work.name().equals(one.work()))
-                    .map(work -> work.beyondMemory() ? BEYOND_MEMORY : SCANS)
-                    .findFirst()
-                    .orElse(one.work().equals(LongRunWorkload.NAME) ? LONG_RUN : IN_MEMORY);
+            return switch (one.work()) {
+                case LongRunWorkload.NAME -> LONG_RUN;
+                case "cold-reads", "cold-durable" -> BEYOND_MEMORY;
+                case "scans" -> SCANS;
+                case "large-scans" -> LARGE_SCANS;
+                default -> IN_MEMORY;
+            };
+        }
+
+        String part() {
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+
+        String anchor() {
+            return "#" + title.toLowerCase(Locale.ROOT).replace(' ', '-');
         }
     }
 
@@ -65,7 +85,7 @@ record Comparison(Run run, Cells cells, Topic topic, long keys, int valueBytes, 
                 .sorted(Comparator.comparing(Group::topic)
                         .thenComparingInt(group -> -groups.get(group).size()))
                 .map(group -> {
-                    Run part = new Run(run.facts(), run.peers(), groups.get(group));
+                    Run part = new Run(run.factsOf(group.topic.part()), run.peers(), groups.get(group));
                     return new Comparison(
                             part, new Cells(part), group.topic, group.keys, group.valueBytes, group.memoryBytes);
                 })
@@ -74,7 +94,23 @@ record Comparison(Run run, Cells cells, Topic topic, long keys, int valueBytes, 
 
     String size() {
         return Text.count(keys) + " keys and " + Text.count(valueBytes) + "-byte values"
-                + (memoryBytes == 0 ? "" : " in " + Unit.BYTES.text(memoryBytes).replace(".00", "") + " of memory");
+                + (memoryBytes == 0 ? "" : " in " + memory());
+    }
+
+    String memory() {
+        return Unit.BYTES.text(memoryBytes).replace(".00", "") + " of memory";
+    }
+
+    String fact(String name) {
+        return run.facts().getOrDefault(name, "unknown");
+    }
+
+    /** Whether the JIT compiler was still busy in the median round of a rate. */
+    boolean unsettled(Metric metric, String peer) {
+        return metric.unit() == Unit.RATE
+                && cells.spread(cell(metric), row(metric, peer), metric.compilingFigure())
+                        .filter(share -> share.median() > MAX_COMPILING_SHARE)
+                        .isPresent();
     }
 
     String name(String peer) {
@@ -158,6 +194,7 @@ record Comparison(Run run, Cells cells, Topic topic, long keys, int valueBytes, 
             return failed ? "failed" : "";
         }
         String text = metric.unit().text(spread)
+                + (unsettled(metric, peer) ? " " + UNSETTLED : "")
                 + advantage(metric, peer).map(ratio -> ", " + Text.times(ratio)).orElse("");
         return loses(metric, peer, 1) ? "**" + text + "**" : text;
     }

@@ -9,6 +9,7 @@ import io.stave.compare.work.Workload;
 import io.stave.compare.work.Workloads;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 
 /**
@@ -57,12 +58,17 @@ record Metric(Workload work, String subject, WriteMethod way, String figure, Str
         Metric maximum = longRun(Results.RATE);
         all.add(maximum);
         all.add(maximum.with("diskPeakBytes", "peak disk use", Unit.BYTES, Kind.HEADLINE));
+        all.add(new Metric(
+                Workloads.LONG_RUN,
+                "Overwrites per key in the whole run",
+                WriteMethod.PUT,
+                LongRunWorkload.PUTS_PER_KEY,
+                "",
+                Unit.NUMBER,
+                Kind.CONTEXT));
         LongRunWorkload.STAGES.stream().skip(1).forEach(stage -> all.addAll(latencies(stage)));
         for (PhasedWorkload work : PhasedWorkload.ALL) {
             work.phases().forEach(phase -> all.addAll(of(work, phase)));
-            if (!work.beyondMemory()) {
-                all.add(new Metric(work, "Segments", WriteMethod.PUT, "segments", "", Unit.COUNT, Kind.CONTEXT));
-            }
         }
         return List.copyOf(all);
     }
@@ -76,10 +82,15 @@ record Metric(Workload work, String subject, WriteMethod way, String figure, Str
         return switch (group) {
             case "load" ->
                 base.way == WriteMethod.PUT && !base.work.name().equals(Workloads.LOAD_RECYCLED)
-                        ? List.of(rate, catchUp, base.with("diskBytes", "disk use", Unit.BYTES, Kind.DETAIL), written)
+                        ? List.of(
+                                rate,
+                                base.with(Results.COLD_RATE, "first puts in a cold JVM", Unit.RATE, rate.kind),
+                                catchUp,
+                                base.with("diskBytes", "disk use", Unit.BYTES, Kind.DETAIL),
+                                written)
                         : List.of(rate, catchUp);
             case "overwrite" ->
-                List.of(rate, base.with("diskPeakBytes", "peak disk use", Unit.BYTES, rate.kind), catchUp, written);
+                List.of(rate, base.with("diskPeakBytes", "peak disk use", Unit.BYTES, rate.kind), written);
             case "get" -> base.work.name().equals("get-1") ? List.of(rate, memory) : List.of(rate);
             case "durable" ->
                 List.of(
@@ -101,12 +112,8 @@ record Metric(Workload work, String subject, WriteMethod way, String figure, Str
         all.add(rate.with(phase.figure("cpuMicros"), "CPU", Unit.MICROS, Kind.DETAIL));
         if (work.beyondMemory()) {
             all.add(rate.with(phase.figure("diskReadBytes"), "read from disk", Unit.BYTES, Kind.CONTEXT));
-        } else if (phase == Phase.PUT_AND_SCAN || phase == Phase.EMPTY_SCAN) {
-            all.add(rate.with(phase.figure("readCalls"), "read system calls", Unit.NUMBER, Kind.CONTEXT));
-            all.add(rate.with(phase.figure("allocatedBytes"), "Java heap allocated", Unit.BYTES, Kind.CONTEXT));
         }
         if (phase == Phase.DURABLE) {
-            all.add(rate.with(phase.figure("diskWrittenBytes"), "written to disk", Unit.BYTES, Kind.DETAIL));
             all.add(rate.with(phase.figure("putP99Micros"), "p99", Unit.MICROS, Kind.HEADLINE));
             all.add(rate.with(phase.figure("mergingShare"), "time with a merge running", Unit.SHARE, Kind.CONTEXT));
         }
@@ -145,6 +152,20 @@ record Metric(Workload work, String subject, WriteMethod way, String figure, Str
         return named(phase == Phase.DURABLE ? "cold-durable" : "cold-reads", phase.figure(Results.RATE));
     }
 
+    /** The name of the result that says how busy the JIT compiler was while this rate was measured. */
+    String compilingFigure() {
+        return figure.replace(Results.RATE, Results.COMPILING_SHARE);
+    }
+
+    /** The kind of operation in the plural, for sentences. */
+    String operations() {
+        String name = subject.toLowerCase(Locale.ROOT);
+        if (name.startsWith("ycsb")) {
+            return "mixed workloads";
+        }
+        return work == Workloads.LONG_RUN ? "overwrites" : name.replaceFirst("^((durable )?\\w+?)s?\\b.*", "$1s");
+    }
+
     private Metric with(String figure, String label, Unit unit, Kind kind) {
         return new Metric(work, subject, way, figure, label, unit, kind);
     }
@@ -154,7 +175,7 @@ record Metric(Workload work, String subject, WriteMethod way, String figure, Str
     }
 
     /** The part of the title that all rows of this workload and write method share. */
-    String workload() {
+    private String workload() {
         boolean bulk = work.name().startsWith(Workloads.LOAD) || work.name().equals(Workloads.OVERWRITE);
         String method =
                 switch (way) {

@@ -11,17 +11,12 @@ import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
- * Writes the summary page of a run, a page with the other results, the charts, and the README's section on performance.
- * Each result is in exactly one table.
+ * Writes the summary page of a run, a page with the other results, the charts, and the README's figures. Each result is
+ * in exactly one table.
  */
 public final class Report {
     /** The summary page, relative to the documentation directory. */
@@ -31,13 +26,9 @@ public final class Report {
     public static final String DATA = "performance/results.json";
 
     private static final String RESULTS = "performance/RESULTS.md";
-    private static final String CHART = "performance/overview.svg";
+    static final String CHART = "performance/overview.svg";
     private static final String TIME_CHART = "performance/long-run.svg";
-    private static final Pattern README_SECTION = Pattern.compile("(?ms)(?<=^## Performance\n\n).*?(?=^## )");
     private static final int MAX_REASON_LENGTH = 220;
-
-    /** Smaller differences are within the variation between runs. */
-    private static final double CLEARLY = 1.1;
 
     private static final List<Panel> PANELS = List.of(
             new Panel("Load", "single puts, 1 thread, no fsync, warm JVM", Metric.named("load", Results.RATE)),
@@ -74,7 +65,7 @@ public final class Report {
 
     /** Replaces the report in a documentation directory, and updates the README next to it if there is one. */
     public void write(Path docs) throws IOException {
-        String chart = Chart.draw(featured, PANELS, PageText.chartFooter(run));
+        String chart = Chart.draw(featured, PANELS, PageText.chartFooter(main));
         String timeChart = featured.stream()
                 .filter(one -> one.topic() == Comparison.Topic.LONG_RUN)
                 .findFirst()
@@ -96,29 +87,17 @@ public final class Report {
         }
         if (!chart.isEmpty()) {
             Files.writeString(docs.resolve(CHART), chart);
-            updateReadme(docs.toAbsolutePath().normalize());
         }
-    }
-
-    private void updateReadme(Path docs) throws IOException {
-        Path readme = docs.resolveSibling("README.md");
-        if (Files.exists(readme)) {
-            String section =
-                    PageText.readme(featured, docs.getFileName() + "/" + CHART, docs.getFileName() + "/" + PAGE);
-            Files.writeString(
-                    readme,
-                    README_SECTION.matcher(Files.readString(readme)).replaceFirst(Matcher.quoteReplacement(section)));
-        }
+        new Readme(featured, docs).update(!chart.isEmpty());
     }
 
     private String summary(boolean hasChart, boolean hasTimeChart) {
-        return PageText.introduction(run)
+        return PageText.introduction(comparisons)
                 + (hasChart ? PageText.image(CHART) : "")
                 + PageText.legend()
                 + PageText.links()
                 + sections(hasTimeChart)
-                + PageText.losses(
-                        losses(), featured.stream().anyMatch(one -> one.topic() != Comparison.Topic.IN_MEMORY))
+                + PageText.losses(featured)
                 + PageText.limits()
                 + PageText.commands();
     }
@@ -142,44 +121,23 @@ public final class Report {
         return text.toString();
     }
 
-    /** One point per store that beats Stave in any in-memory metric. The other topics show all rates on the page. */
-    private List<String> losses() {
-        List<String> points = new ArrayList<>();
-        for (String peer : run.peers().keySet()) {
-            for (Comparison comparison : comparisons) {
-                Map<String, String> labels = new LinkedHashMap<>();
-                for (Metric metric : Metric.ALL) {
-                    if (comparison.topic() == Comparison.Topic.IN_MEMORY && comparison.loses(metric, peer, CLEARLY)) {
-                        String label = metric.unit() == Unit.RATE ? "throughput" : metric.label();
-                        labels.merge(metric.workload(), label, (first, next) -> first + ", " + next);
-                    }
-                }
-                List<String> titles = new ArrayList<>();
-                labels.forEach(
-                        (work, label) -> titles.add("*" + work + "*" + (label.isEmpty() ? "" : " (" + label + ")")));
-                if (!titles.isEmpty()) {
-                    points.add(
-                            main.name(peer) + ", with " + comparison.size() + ": " + String.join("; ", titles) + ".");
-                }
-            }
-        }
-        return points;
-    }
-
     private String details() {
-        StringBuilder page = new StringBuilder(PageText.details(run));
+        StringBuilder page = new StringBuilder(PageText.details(comparisons));
         for (Comparison comparison : comparisons) {
             String table = comparison.table(Metric.ALL.stream()
                     .filter(metric -> !featured.contains(comparison) || metric.kind() != Kind.HEADLINE)
                     .toList());
-            page.append(table.isEmpty() ? "" : "## " + comparison.size() + "\n\n" + table);
+            page.append(
+                    table.isEmpty()
+                            ? ""
+                            : "## " + comparison.topic().title + ": " + comparison.size() + "\n\n" + table);
         }
         List<String> failures = run.measurements().stream()
                 .filter(one -> one.status() != Status.OK && one.status() != Status.SKIPPED)
                 .map(this::failure)
                 .toList();
         page.append(failures.isEmpty() ? "" : "## Failures\n\n" + PageText.list(failures));
-        return page + PageText.method(run) + PageText.machine(run) + PageText.settings(run);
+        return page + MethodText.method(run) + MethodText.machine(comparisons) + MethodText.settings(run);
     }
 
     private String failure(Measurement one) {

@@ -1,5 +1,6 @@
 package io.stave.compare.report;
 
+import java.util.List;
 import java.util.Locale;
 
 /** Formats numbers and paragraphs. */
@@ -8,10 +9,26 @@ final class Text {
 
     private Text() {}
 
-    /** Formats a ratio. Small ones become fractions, because "0.00×" is uninformative. */
+    /** Formats a ratio with at least two significant digits. */
     static String times(double ratio) {
-        String format = ratio >= 9.95 ? "%,.0f×" : ratio >= 1.995 ? "%.1f×" : "%.2f×";
-        return ratio < 0.1 ? "1/" + times(1 / ratio) : String.format(Locale.ROOT, format, ratio);
+        String format = ratio >= 9.95 ? "%,.0f×" : ratio >= 1.995 ? "%.1f×" : ratio >= 0.1 ? "%.2f×" : "%.2g×";
+        return String.format(Locale.ROOT, format, ratio);
+    }
+
+    static String paragraph(String text) {
+        return wrap(text, "") + "\n\n";
+    }
+
+    static String row(String... cells) {
+        return "| " + String.join(" | ", cells) + " |\n";
+    }
+
+    /** Joins items as "a, b and c". */
+    static String enumerate(List<String> items) {
+        int last = items.size() - 1;
+        return last < 1
+                ? String.join("", items)
+                : String.join(", ", items.subList(0, last)) + " and " + items.get(last);
     }
 
     /** Word-wraps text, indenting all lines after the first. */

@@ -11,7 +11,6 @@ enum Unit {
     /** For times that are either negligible or long. */
     PLAIN_SECONDS(1, 1, " s"),
     SHARE(0.01, 1, "%"),
-    COUNT(1, 1, ""),
     NUMBER(1, 1, "");
 
     private final double smallest;
@@ -53,6 +52,6 @@ enum Unit {
 
     private String digits(double value, int scale) {
         double scaled = value / smallest / Math.pow(step, scale);
-        return this == SHARE || this == COUNT ? Long.toString(Math.round(scaled)) : Text.digits(scaled);
+        return this == SHARE ? Long.toString(Math.round(scaled)) : Text.digits(scaled);
     }
 }

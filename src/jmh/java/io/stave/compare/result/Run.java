@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * One benchmark run: its environment and all measurements.
@@ -71,34 +72,42 @@ public record Run(Map<String, String> facts, Map<String, PeerFacts> peers, List<
     /** A run that has not measured anything yet. */
     public static final Run NOTHING = new Run(Map.of(), Map.of(), List.of());
 
-    /** The prefix of the facts that say what was measured again later. */
-    public static final String REPEATED = "measured again ";
-
-    /** {@return the commit and the CPU that these facts name} */
-    public static String origin(Map<String, String> facts) {
-        return "commit " + facts.get("commit") + " on " + facts.get("CPU");
-    }
+    private static final String PART_SEPARATOR = ": ";
 
     /** {@return how many rounds there were} */
     public int rounds() {
         return 1 + measurements.stream().mapToInt(Measurement::round).max().orElse(-1);
     }
 
-    /** {@return these facts and a note on a partial repetition, or the later facts if this run is empty} */
-    public Map<String, String> factsWith(Map<String, String> later, String repeated) {
-        if (facts.isEmpty()) {
-            return later;
-        }
-        Map<String, String> all = new LinkedHashMap<>(facts);
-        all.put(REPEATED + later.get("started"), repeated + " at commit " + later.get("commit"));
-        return all;
+    /**
+     * Returns this run with one of its parts replaced. Each part has its own facts, whose names start with the part's.
+     *
+     * @param inPart selects the part's earlier measurements
+     */
+    public Run with(String part, Predicate<Measurement> inPart, Run later) {
+        Map<String, String> allFacts = new LinkedHashMap<>(facts);
+        allFacts.keySet().removeIf(name -> name.startsWith(part + PART_SEPARATOR));
+        later.facts.forEach((name, value) -> allFacts.put(part + PART_SEPARATOR + name, value));
+        List<Measurement> all = new ArrayList<>(measurements);
+        all.removeIf(inPart);
+        all.addAll(later.measurements);
+        Map<String, PeerFacts> allPeers = new LinkedHashMap<>(peers);
+        allPeers.putAll(later.peers);
+        allPeers.keySet()
+                .removeIf(peer -> all.stream().noneMatch(one -> one.peer().equals(peer)));
+        return new Run(allFacts, allPeers, all);
     }
 
-    /** {@return the given peer descriptions, plus those of this run's other peers} */
-    public Map<String, PeerFacts> peersWith(Map<String, PeerFacts> later) {
-        Map<String, PeerFacts> all = new LinkedHashMap<>(peers);
-        all.putAll(later);
-        return all;
+    /** {@return the facts of a part, or all facts if this run does not consist of parts} */
+    public Map<String, String> factsOf(String part) {
+        String prefix = part + PART_SEPARATOR;
+        Map<String, String> own = new LinkedHashMap<>();
+        facts.forEach((name, value) -> {
+            if (name.startsWith(prefix) || !name.contains(PART_SEPARATOR)) {
+                own.put(name.replace(prefix, ""), value);
+            }
+        });
+        return own;
     }
 
     /** Replaces the file atomically. */

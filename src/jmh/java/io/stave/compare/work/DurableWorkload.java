@@ -54,13 +54,13 @@ final class DurableWorkload implements Workload {
         Queue<Histogram> histograms = new ConcurrentLinkedQueue<>();
         Results figures = new Results();
         Store store = context.open(Mode.FORCED, false);
-        try {
-            WorkerGroup.Done done = WorkerGroup.run(threads, context.seconds(), context.seconds(), thread -> {
-                Histogram histogram = new Histogram(2);
-                histograms.add(histogram);
-                return hand(store, keys, values, number, histogram);
-            });
-            figures.rate(done.operations(), done.nanos());
+        try (WorkerGroup group = WorkerGroup.start(threads, thread -> {
+            Histogram histogram = new Histogram(2);
+            histograms.add(histogram);
+            return worker(store, keys, values, number, histogram);
+        })) {
+            figures.setAll(group.measure(context.seconds(), () -> histograms.forEach(Histogram::reset))
+                    .all());
             Histogram all = new Histogram(2);
             histograms.forEach(all::add);
             figures.latency("put", all);
@@ -72,7 +72,7 @@ final class DurableWorkload implements Workload {
         return figures;
     }
 
-    private static WorkerGroup.Worker hand(
+    private static WorkerGroup.Worker worker(
             Store store, Keys keys, Values values, AtomicLong number, Histogram histogram) {
         byte[] key = new byte[Keys.BYTES];
         byte[] value = new byte[values.length()];

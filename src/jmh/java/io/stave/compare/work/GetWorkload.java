@@ -69,12 +69,9 @@ final class GetWorkload implements Workload {
         Store store = context.open(Mode.UNFORCED, false);
         try {
             CacheWarmer.over(store, context);
-            WorkerGroup.Done done = WorkerGroup.run(
-                    threads,
-                    context.seconds(),
-                    context.seconds(),
-                    thread -> hand(store, keys, values, context, thread));
-            figures.rate(done.operations(), done.nanos());
+            figures.setAll(WorkerGroup.measure(
+                            threads, context.seconds(), thread -> worker(store, keys, values, context, thread))
+                    .all());
             Check.sample(store, keys, values, context.keyCount(), context.seed());
             ProcessStats.memory(figures);
             figures.setAll(store.figures());
@@ -84,7 +81,7 @@ final class GetWorkload implements Workload {
         return figures;
     }
 
-    private WorkerGroup.Worker hand(Store store, Keys keys, Values values, Context context, int thread) {
+    private WorkerGroup.Worker worker(Store store, Keys keys, Values values, Context context, int thread) {
         LongSupplier numbers = numbers(context, thread);
         byte[] key = new byte[Keys.BYTES];
         return () -> {

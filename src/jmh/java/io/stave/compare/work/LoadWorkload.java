@@ -69,10 +69,10 @@ final class LoadWorkload implements Workload {
         }
         if (context.peer() instanceof LimitPeer) {
             WarmUp.writes(context);
-        } else {
-            WarmUp.puts(context, sorted);
+            return load(context, Ballast.NONE);
         }
-        return load(context, Ballast.NONE);
+        Results warmUp = WarmUp.puts(context, sorted);
+        return load(context, Ballast.NONE).setAll(warmUp.all());
     }
 
     private Results load(Context context, Ballast ballast) throws Exception {
@@ -85,11 +85,14 @@ final class LoadWorkload implements Workload {
         long written = ProcessStats.writtenBytes();
         Store store = context.open(Mode.UNFORCED, false);
         try {
-            long start = System.nanoTime();
+            Jit.Times start = Jit.Times.now();
             put(store.bulk(context.way(), sorted), keys, values, context.keyCount(), ballast);
             long acknowledged = System.nanoTime();
+            if (kind != Kind.RECYCLED) {
+                figures.set(Results.COMPILING_SHARE, Jit.shareSince(start));
+            }
             store.settle();
-            figures.rate(context.keyCount(), acknowledged - start)
+            figures.rate(context.keyCount(), acknowledged - start.nanos())
                     .set("settleSeconds", (System.nanoTime() - acknowledged) / 1e9);
             Check.sample(store, keys, values, context.keyCount(), context.seed());
             ProcessStats.memory(figures);
@@ -104,7 +107,7 @@ final class LoadWorkload implements Workload {
                 .set("liveBytes", context.liveBytes());
     }
 
-    private static void put(Store.Bulk bulk, Keys keys, Values values, long count, Ballast ballast) throws Exception {
+    static void put(Store.Bulk bulk, Keys keys, Values values, long count, Ballast ballast) throws Exception {
         byte[] key = new byte[Keys.BYTES];
         byte[] value = new byte[values.length()];
         for (long number = 0; number < count; number++) {

@@ -26,6 +26,7 @@ public final class LongRunWorkload implements Workload {
     public static final Stage MAXIMUM = new Stage(100, 24);
     public static final List<Stage> STAGES = List.of(MAXIMUM, new Stage(80, 8), new Stage(50, 8));
     public static final String INTERVAL_SECONDS = "intervalSeconds";
+    public static final String PUTS_PER_KEY = "putsPerKey";
     public static final int GETS_PER_SECOND = 5_000;
 
     /** {@return the name of one of an interval's results} Intervals are numbered from 0, across all stages. */
@@ -62,7 +63,8 @@ public final class LongRunWorkload implements Workload {
                 figures.latency(stage.figure("put"), writer.run(stage)).latency(stage.figure("get"), get.get());
             }
             Check.sample(store, new Keys(false), context.values(), context.keyCount(), context.seed());
-            return figures.set("diskPeakBytes", disk.peak());
+            return figures.set("diskPeakBytes", disk.peak())
+                    .set(PUTS_PER_KEY, (double) writer.total / context.keyCount());
         } finally {
             reader.shutdownNow();
         }
@@ -75,10 +77,12 @@ public final class LongRunWorkload implements Workload {
         private final Disk disk;
         private final Results figures;
         private int interval;
+        private long total;
 
         // The second half of the first stage, which defines the maximum. A store starts without a backlog of merges.
         private long steadyPuts;
         private long steadyNanos;
+        private long steadyCompilingNanos;
 
         Writer(Paced puts, double seconds, Disk disk, Results figures) {
             this.puts = puts;
@@ -91,16 +95,20 @@ public final class LongRunWorkload implements Workload {
             Histogram all = new Histogram(3);
             long start = System.nanoTime();
             for (int i = 0; i < stage.intervals; i++, interval++) {
-                long began = System.nanoTime();
+                Jit.Times began = Jit.Times.now();
                 // The schedule spans the stage, so a backlog carries over into the next interval.
                 Histogram latencies = stage == MAXIMUM
                         ? puts.saturate(seconds)
                         : puts.run(start + (long) (i * seconds * 1e9), maximum() * stage.percent / 100, seconds);
-                long nanos = System.nanoTime() - began;
+                Jit.Times took = Jit.Times.now().since(began);
+                long nanos = took.nanos();
+                total += latencies.getTotalCount();
                 if (stage == MAXIMUM && i >= stage.intervals / 2) {
                     steadyPuts += latencies.getTotalCount();
                     steadyNanos += nanos;
-                    figures.rate(steadyPuts, steadyNanos);
+                    steadyCompilingNanos += took.compilingNanos();
+                    figures.rate(steadyPuts, steadyNanos)
+                            .set(Results.COMPILING_SHARE, (double) steadyCompilingNanos / steadyNanos);
                 }
                 figures.set(figure(interval, Results.RATE), latencies.getTotalCount() * 1e9 / nanos)
                         .set(figure(interval, "putP99Micros"), latencies.getValueAtPercentile(99) / 1e3)

@@ -8,11 +8,14 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * A workload that overwrites random keys until twice the data size has been written, with merges or compactions
- * enabled. As in a load, timing ends when all puts are acknowledged, and the time to catch up is reported separately.
+ * A workload that overwrites as many random keys as the store has. Untimed overwrites come first, so that garbage and
+ * merges are in their steady state.
  */
 final class OverwriteWorkload implements Workload {
-    private static final int TIMES = 2;
+    /** The untimed overwrites per key. By then, Stave has as much garbage as it tolerates. */
+    private static final double UNTIMED = 0.75;
+
+    private static final int PUTS_PER_CALL = 10 * WriteMethod.BATCH_RECORDS;
 
     @Override
     public String name() {
@@ -36,44 +39,54 @@ final class OverwriteWorkload implements Workload {
 
     @Override
     public Results run(Context context) throws Exception {
-        WarmUp.puts(context, false);
-        Results figures = new Results();
-        Values values = context.values();
-        Keys keys = new Keys(false);
-        long written = ProcessStats.writtenBytes();
-        long count = TIMES * context.keyCount();
-        Store store = context.open(Mode.UNFORCED, false);
-        try (Disk disk = Disk.watch(context.directory())) {
-            long start = System.nanoTime();
-            put(store.bulk(context.way(), false), keys, values, context, count);
-            long acknowledged = System.nanoTime();
-            store.settle();
-            long settled = System.nanoTime();
-            figures.rate(count, acknowledged - start)
-                    .set("settleSeconds", (settled - acknowledged) / 1e9)
-                    .set("diskBytes", Disk.bytes(context.directory()))
+        Results figures = new Results().set("liveBytes", context.liveBytes());
+        try (Store store = context.open(Mode.UNFORCED, false);
+                Disk disk = Disk.watch(context.directory())) {
+            Writer writer = new Writer(store, context);
+            figures.set(Results.WARM_UP_SECONDS, Jit.warmUp(context.seconds(), unused -> writer.put(PUTS_PER_CALL)));
+            writer.put((long) (UNTIMED * context.keyCount()) - writer.revision);
+
+            long written = ProcessStats.writtenBytes();
+            Jit.Times start = Jit.Times.now();
+            writer.put(context.keyCount());
+            figures.rate(context.keyCount(), System.nanoTime() - start.nanos())
+                    .set(Results.COMPILING_SHARE, Jit.shareSince(start))
+                    .set("writeAmplification", (ProcessStats.writtenBytes() - written) / context.liveBytes())
                     .set("diskPeakBytes", disk.peak());
-            Check.sample(store, keys, values, context.keyCount(), context.seed());
+            Check.sample(store, writer.keys, writer.values, context.keyCount(), context.seed());
             ProcessStats.memory(figures);
-            figures.setAll(store.figures());
-        } finally {
-            store.close();
+            return figures.setAll(store.figures());
         }
-        return figures.set(
-                        "writeAmplification", (ProcessStats.writtenBytes() - written) / (TIMES * context.liveBytes()))
-                .set("liveBytes", context.liveBytes());
     }
 
-    private static void put(Store.Bulk bulk, Keys keys, Values values, Context context, long count) throws Exception {
-        SplittableRandom random = new SplittableRandom(context.seed());
-        byte[] key = new byte[Keys.BYTES];
-        byte[] value = new byte[values.length()];
-        for (long i = 1; i <= count; i++) {
-            long number = random.nextLong(context.keyCount());
-            keys.fill(key, number);
-            values.fill(value, number, i);
-            bulk.put(key, value);
+    private static final class Writer {
+        private final Store store;
+        private final Context context;
+        private final Keys keys = new Keys(false);
+        private final Values values;
+        private final SplittableRandom random;
+
+        /** The number of puts so far. */
+        private long revision;
+
+        Writer(Store store, Context context) {
+            this.store = store;
+            this.context = context;
+            values = context.values();
+            random = new SplittableRandom(context.seed());
         }
-        bulk.finish();
+
+        void put(long count) throws Exception {
+            Store.Bulk bulk = store.bulk(context.way(), false);
+            byte[] key = new byte[Keys.BYTES];
+            byte[] value = new byte[values.length()];
+            for (long i = 0; i < count; i++) {
+                long number = random.nextLong(context.keyCount());
+                keys.fill(key, number);
+                values.fill(value, number, ++revision);
+                bulk.put(key, value);
+            }
+            bulk.finish();
+        }
     }
 }

@@ -6,11 +6,9 @@ public enum Phase {
     GET("get", "Get, 1 thread", 1),
     GET_ALL("getAll", "Get of 100 keys at once, per key", 1),
     SNAPSHOT_GET("snapshotGet", "Get through an open snapshot", 1),
-    EMPTY_SCAN("emptyScan", "Empty scan", 1),
     SHORT_SCAN("shortScan", "Scan of 5 entries", 1),
     SNAPSHOT_SCAN("snapshotScan", "Scan of 5 entries through a new snapshot", 1),
     LONG_SCAN("longScan", "Scan of 100 entries, per entry", 1),
-    PUT_AND_SCAN("putAndScan", "Put and scan of 5 entries", 1),
     DURABLE("durable", "Durable overwrite, 64 threads", 64);
 
     private final String prefix;

@@ -35,18 +35,13 @@ final class PhaseWorker {
         return switch (phase) {
             case GET, GET_16, SNAPSHOT_GET -> get(view);
             case GET_ALL -> getAll();
-            case EMPTY_SCAN -> boundedScan(view, 0);
-            case SHORT_SCAN -> boundedScan(view, FEW);
+            case SHORT_SCAN -> shortScan(view);
             case SNAPSHOT_SCAN -> {
                 try (View snapshot = store.snapshot()) {
-                    yield boundedScan(snapshot, FEW);
+                    yield shortScan(snapshot);
                 }
             }
             case LONG_SCAN -> scan(view, pick(key, keyCount - MANY), null, MANY);
-            case PUT_AND_SCAN -> {
-                put();
-                yield boundedScan(view, FEW);
-            }
             case DURABLE -> put();
         };
     }
@@ -74,12 +69,12 @@ final class PhaseWorker {
         return MANY;
     }
 
-    /** Starts between two keys, as a prefix does, so that even an empty scan has to search. */
-    private int boundedScan(View view, int count) throws Exception {
-        long first = pick(key, keyCount - count);
+    /** Starts between two keys, as a prefix does. */
+    private int shortScan(View view) throws Exception {
+        long first = pick(key, keyCount - FEW);
         key[Keys.BYTES - 1]--;
-        FillWorkload.KEYS.fill(bound, first + count);
-        scan(view, first, bound, count);
+        FillWorkload.KEYS.fill(bound, first + FEW);
+        scan(view, first, bound, FEW);
         return 1;
     }
 

@@ -1,21 +1,18 @@
 package io.stave.compare.work;
 
-import com.sun.management.ThreadMXBean;
 import io.stave.compare.peer.LimitPeer;
 import io.stave.compare.peer.Mode;
 import io.stave.compare.peer.Peer;
 import io.stave.compare.peer.Store;
 import io.stave.compare.peer.View;
-import java.lang.management.ManagementFactory;
+import java.util.EnumMap;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Function;
-import java.util.stream.Stream;
+import java.util.concurrent.atomic.AtomicReference;
 import org.HdrHistogram.AtomicHistogram;
 import org.HdrHistogram.Histogram;
 
@@ -25,40 +22,30 @@ import org.HdrHistogram.Histogram;
  *
  * @param name the workload's name
  * @param beyondMemory whether it runs in a memory cgroup that is smaller than the data
- * @param phases the phases, in order
+ * @param phases the phases, which take turns
  */
 public record PhasedWorkload(String name, boolean beyondMemory, List<Phase> phases) implements Workload {
     /** The name of the result that holds the cgroup's limit, or 0. */
     public static final String MEMORY_LIMIT = "memoryLimitBytes";
 
-    private static final List<Phase> SCAN_PHASES = List.of(
-            Phase.GET,
-            Phase.SNAPSHOT_GET,
-            Phase.SHORT_SCAN,
-            Phase.SNAPSHOT_SCAN,
-            Phase.EMPTY_SCAN,
-            Phase.LONG_SCAN,
-            Phase.PUT_AND_SCAN);
-
     /** All of them, in execution order. */
     public static final List<PhasedWorkload> ALL = List.of(
-            new PhasedWorkload("scans", false, SCAN_PHASES),
-            new PhasedWorkload("large-scans", false, SCAN_PHASES),
-            new PhasedWorkload("cold-reads", true, List.of(Phase.GET_16, Phase.GET, Phase.GET_ALL, Phase.LONG_SCAN)),
+            new PhasedWorkload("scans", false, List.of(Phase.SHORT_SCAN, Phase.SNAPSHOT_SCAN, Phase.LONG_SCAN)),
+            new PhasedWorkload(
+                    "large-scans",
+                    false,
+                    List.of(Phase.GET, Phase.SNAPSHOT_GET, Phase.SHORT_SCAN, Phase.SNAPSHOT_SCAN, Phase.LONG_SCAN)),
+            new PhasedWorkload("cold-reads", true, List.of(Phase.GET_16, Phase.GET_ALL, Phase.LONG_SCAN)),
             new PhasedWorkload("cold-durable", true, List.of(Phase.DURABLE)));
 
     /** Durable overwrites run this many times longer than reads, to span several merges. */
-    private static final int DURABLE_FACTOR = 5;
+    private static final int DURABLE_FACTOR = 3;
 
     /** The time limit for filling the page cache, in the same unit. */
-    private static final int FILL_FACTOR = 10;
+    private static final int FILL_FACTOR = 3;
 
     private static final int READS_PER_CALL = 16;
     private static final long SAMPLE_MILLIS = 100;
-    private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-
-    /** Creates a worker. Each gets new random numbers, or it would find the keys of its warm-up cached. */
-    private interface Workers extends Function<SplittableRandom, WorkerGroup.Worker> {}
 
     @Override
     public String title() {
@@ -90,112 +77,97 @@ public record PhasedWorkload(String name, boolean beyondMemory, List<Phase> phas
 
     @Override
     public Results run(Context context) throws Exception {
-        Timer timer = new Timer(context);
+        Results results = new Results().set(MEMORY_LIMIT, context.memoryBytes());
+        SplittableRandom random = new SplittableRandom(context.seed()).split();
         if (context.peer() instanceof LimitPeer) {
-            try (BareReads reads = new BareReads(context)) {
-                timer.fillPageCache(reads::worker);
-                timer.reads(Phase.GET_16, reads::worker);
-                timer.reads(Phase.GET, reads::worker);
+            try (BareReads reads = new BareReads(context);
+                    WorkerGroup group =
+                            WorkerGroup.start(Phase.GET_16.threads(), thread -> reads.worker(random.split()))) {
+                timeReads(context, List.of(Phase.GET_16), (phase, seconds) -> group.run(seconds), results);
             }
-            return timer.results;
+            return results;
         }
+        Values values = FillWorkload.values(context);
         try (Store store = context.open(mode(), false)) {
             if (mode() == Mode.FORCED) {
-                timer.overwrites(store);
+                overwrite(context, store, values, random, results);
             } else {
-                read(context, store, timer);
+                read(context, store, values, random, results);
             }
-            Check.sample(store, FillWorkload.KEYS, timer.values, context.keyCount(), context.seed());
-            ProcessStats.memory(timer.results);
-            return timer.results.setAll(store.figures());
+            Check.sample(store, FillWorkload.KEYS, values, context.keyCount(), context.seed());
+            ProcessStats.memory(results);
+            return results.setAll(store.figures());
         }
     }
 
-    private void read(Context context, Store store, Timer timer) throws Exception {
+    private void read(Context context, Store store, Values values, SplittableRandom random, Results results)
+            throws Exception {
         store.settle();
-        if (beyondMemory) {
-            timer.fillPageCache(timer.workers(store, store, Phase.GET_16));
-        } else {
+        if (!beyondMemory) {
             CacheWarmer.files(context.directory());
         }
+        AtomicReference<View> view = new AtomicReference<>();
+        Map<Phase, WorkerGroup> groups = new EnumMap<>(Phase.class);
         for (Phase phase : phases) {
-            try (View snapshot = phase == Phase.SNAPSHOT_GET ? store.snapshot() : null) {
-                timer.reads(phase, timer.workers(store, snapshot == null ? store : snapshot, phase));
-            }
-        }
-    }
-
-    /** Warms up and measures the phases of one process. */
-    private static final class Timer {
-        private final Context context;
-        private final Values values;
-        private final SplittableRandom random;
-        private final Results results = new Results();
-
-        Timer(Context context) {
-            this.context = context;
-            values = FillWorkload.values(context);
-            random = new SplittableRandom(context.seed()).split();
-            results.set(MEMORY_LIMIT, context.memoryBytes());
-        }
-
-        Workers workers(Store store, View view, Phase phase) {
-            return own -> {
-                PhaseWorker worker = new PhaseWorker(store, values, context.keyCount(), own);
-                return () -> worker.run(phase, view);
-            };
-        }
-
-        /** Reads until the cgroup is full, so that hits and evictions are those of a steady state. */
-        void fillPageCache(Workers workers) throws Exception {
-            long target = ProcessStats.readBytes() + context.memoryBytes();
-            for (int second = 0;
-                    second < FILL_FACTOR * context.seconds() && ProcessStats.readBytes() < target;
-                    second++) {
-                run(Phase.GET_16, 1, workers);
-            }
-        }
-
-        void reads(Phase phase, Workers workers) throws Exception {
-            LongAdder allocated = new LongAdder();
-            Workers counted = own -> {
-                WorkerGroup.Worker worker = workers.apply(own);
+            groups.put(phase, WorkerGroup.start(phase.threads(), thread -> {
+                PhaseWorker worker = new PhaseWorker(store, values, context.keyCount(), random.split());
                 return () -> {
-                    long before = THREADS.getCurrentThreadAllocatedBytes();
                     long operations = 0;
                     while (operations < READS_PER_CALL) {
-                        operations += worker.some();
+                        operations += worker.run(phase, view.get());
                     }
-                    allocated.add(THREADS.getCurrentThreadAllocatedBytes() - before);
                     return operations;
                 };
-            };
-            run(phase, context.seconds(), counted);
-            allocated.reset();
-            long operations = measure(phase, context.seconds(), counted);
-            results.set(phase.figure("allocatedBytes"), allocated.doubleValue() / operations);
+            }));
         }
-
-        void overwrites(Store store) throws Exception {
-            Phase phase = Phase.DURABLE;
-            Histogram latencies = new AtomicHistogram(TimeUnit.HOURS.toNanos(1), 2);
-            Workers timed = own -> {
-                WorkerGroup.Worker worker = workers(store, store, phase).apply(own);
-                return () -> {
-                    long start = System.nanoTime();
-                    long operations = worker.some();
-                    latencies.recordValue(System.nanoTime() - start);
-                    return operations;
-                };
-            };
-            if (store.merging() != null) {
-                // A store that has just been opened has nothing to merge yet.
-                FillWorkload.put(store, values, random.longs(context.keyCount() / 20, 0, context.keyCount()), false);
+        PhaseTimer.Runner runner = (phase, seconds) -> {
+            try (View snapshot = phase == Phase.SNAPSHOT_GET ? store.snapshot() : null) {
+                view.set(snapshot == null ? store : snapshot);
+                return groups.get(phase).run(seconds);
             }
-            run(phase, context.seconds(), timed);
-            latencies.reset();
+        };
+        timeReads(context, phases, runner, results);
+        groups.values().forEach(WorkerGroup::close);
+    }
 
-            FutureTask<Long> writes = new FutureTask<>(() -> measure(phase, DURABLE_FACTOR * context.seconds(), timed));
+    private void timeReads(Context context, List<Phase> timed, PhaseTimer.Runner runner, Results results)
+            throws Exception {
+        long full = ProcessStats.readBytes() + context.memoryBytes();
+        PhaseTimer timer = new PhaseTimer(timed, runner, results);
+        timer.warmUp(context.seconds());
+        // Hits and evictions are those of a steady state only once the cgroup is full.
+        for (int second = 0;
+                beyondMemory && second < FILL_FACTOR * context.seconds() && ProcessStats.readBytes() < full;
+                second++) {
+            runner.run(Phase.GET_16, 1);
+        }
+        timer.measure(context.seconds());
+    }
+
+    private void overwrite(Context context, Store store, Values values, SplittableRandom random, Results results)
+            throws Exception {
+        Phase phase = Phase.DURABLE;
+        if (store.merging() != null) {
+            // A store that has just been opened has nothing to merge yet.
+            FillWorkload.put(store, values, random.longs(context.keyCount() / 20, 0, context.keyCount()), false);
+        }
+        Histogram latencies = new AtomicHistogram(TimeUnit.HOURS.toNanos(1), 2);
+        try (WorkerGroup group = WorkerGroup.start(phase.threads(), thread -> {
+            PhaseWorker worker = new PhaseWorker(store, values, context.keyCount(), random.split());
+            return () -> {
+                long start = System.nanoTime();
+                long operations = worker.run(phase, store);
+                latencies.recordValue(System.nanoTime() - start);
+                return operations;
+            };
+        })) {
+            PhaseTimer timer = new PhaseTimer(phases, (unused, seconds) -> group.run(seconds), results);
+            timer.warmUp(context.seconds());
+            latencies.reset();
+            FutureTask<Void> writes = new FutureTask<>(() -> {
+                timer.measure(DURABLE_FACTOR * context.seconds());
+                return null;
+            });
             new Thread(writes, "overwrites").start();
             IntSummaryStatistics merging = new IntSummaryStatistics();
             while (!writes.isDone()) {
@@ -204,23 +176,6 @@ public record PhasedWorkload(String name, boolean beyondMemory, List<Phase> phas
             }
             writes.get();
             results.latency(phase.figure("put"), latencies).set(phase.figure("mergingShare"), merging.getAverage());
-        }
-
-        /** Records the rate and costs of a phase, and returns the number of operations. */
-        private long measure(Phase phase, double seconds, Workers workers) throws Exception {
-            Map<String, Long> before = ProcessStats.costs();
-            WorkerGroup.Done done = run(phase, seconds, workers);
-            ProcessStats.costs()
-                    .forEach((name, after) ->
-                            results.set(phase.figure(name), (double) (after - before.get(name)) / done.operations()));
-            results.set(phase.figure(Results.RATE), done.operations() * 1e9 / done.nanos());
-            return done.operations();
-        }
-
-        private WorkerGroup.Done run(Phase phase, double seconds, Workers workers) throws Exception {
-            List<SplittableRandom> randoms =
-                    Stream.generate(random::split).limit(phase.threads()).toList();
-            return WorkerGroup.run(phase.threads(), 0, seconds, thread -> workers.apply(randoms.get(thread)));
         }
     }
 }

@@ -38,9 +38,7 @@ public final class ProcessStats {
                                         .toNanos()
                                 / 1_000,
                 "diskReadBytes", io.get("read_bytes"),
-                "diskWrittenBytes", io.get("write_bytes"),
-                "readCalls", io.get("syscr"),
-                "readCallBytes", io.get("rchar"));
+                "diskWrittenBytes", io.get("write_bytes"));
     }
 
     /** {@return the resident memory of another process} */

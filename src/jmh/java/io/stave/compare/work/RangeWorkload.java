@@ -56,14 +56,14 @@ final class RangeWorkload implements Workload {
             } else {
                 SplittableRandom random = new SplittableRandom(context.seed());
                 byte[] from = new byte[Keys.BYTES];
-                WorkerGroup.Done done = WorkerGroup.run(1, context.seconds(), context.seconds(), thread -> () -> {
+                Results measured = WorkerGroup.measure(1, context.seconds(), thread -> () -> {
                     keys.fill(from, random.nextLong(context.keyCount()));
                     if (walk(store, from, FEW) == 0) {
                         throw new WrongResultException("a key is missing from its range");
                     }
                     return 1;
                 });
-                figures.rate(done.operations(), done.nanos());
+                figures.setAll(measured.all());
             }
             ProcessStats.memory(figures);
         } finally {

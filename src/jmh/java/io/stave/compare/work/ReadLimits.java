@@ -49,14 +49,9 @@ final class ReadLimits {
     static Results reads(Context context, int threads) throws Exception {
         ReadLimits limits = new ReadLimits(context);
         double seconds = context.seconds();
-        WorkerGroup.Done copies =
-                WorkerGroup.run(threads, seconds, seconds, thread -> limits.copies(context.seed() + thread));
-        WorkerGroup.Done looks =
-                WorkerGroup.run(threads, seconds, seconds, thread -> limits.looks(context.seed() + thread));
-        Results figures = new Results();
-        figures.rate(looks.operations(), looks.nanos());
-        double twoReads = figures.all().get(Results.RATE);
-        figures.rate(copies.operations(), copies.nanos()).set("twoReadsPerSecond", twoReads);
+        Results figures = WorkerGroup.measure(threads, seconds, thread -> limits.copies(context.seed() + thread));
+        Results looks = WorkerGroup.measure(threads, seconds, thread -> limits.looks(context.seed() + thread));
+        figures.set("twoReadsPerSecond", looks.all().get(Results.RATE));
         ProcessStats.memory(figures);
         return figures;
     }

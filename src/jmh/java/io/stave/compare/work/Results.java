@@ -9,6 +9,15 @@ public final class Results {
     /** Operations per second, the metric used for ratios. */
     public static final String RATE = "opsPerSecond";
 
+    /** The share of the measured time for which the JIT compiler was busy. */
+    public static final String COMPILING_SHARE = "compilingShare";
+
+    /** How long the workload waited for the JIT compiler. */
+    public static final String WARM_UP_SECONDS = "warmUpSeconds";
+
+    /** The rate of a load's first puts in a new JVM. */
+    public static final String COLD_RATE = "cold." + RATE;
+
     private static final double NANOS = 1e9;
     private static final double MICROS = 1e3;
 

@@ -10,8 +10,6 @@ import java.nio.file.Path;
  * loading, unpacking and JIT compilation are not measured.
  */
 final class WarmUp {
-    private static final int SOME = 64;
-
     /** The same for all peers: the more memory a warm-up frees, the cheaper are the page faults that follow. */
     private static final int MAX_PUTS = 100_000;
 
@@ -28,26 +26,21 @@ final class WarmUp {
         });
     }
 
-    /** Puts keys with the measured write method, for at most the duration of a timed workload. */
-    static void puts(Context context, boolean sorted) throws Exception {
-        play(context.withKeys(Math.min(MAX_PUTS, context.keyCount())), store -> {
-            Values values = context.values();
-            Keys keys = new Keys(sorted);
-            byte[] key = new byte[Keys.BYTES];
-            byte[] value = new byte[values.length()];
-            Store.Bulk bulk = store.bulk(context.way(), sorted);
+    /**
+     * Loads small stores with the measured write method until compilation has settled. The first of them gives the rate
+     * in a cold JVM.
+     */
+    static Results puts(Context context, boolean sorted) throws Exception {
+        Context small = context.withKeys(Math.min(MAX_PUTS, context.keyCount()));
+        Values values = context.values();
+        Results results = new Results();
+        Jit.Step load = unused -> play(small, store -> {
             long start = System.nanoTime();
-            long length = (long) (context.seconds() * 1e9);
-            for (long number = 0; number < Math.min(MAX_PUTS, context.keyCount()); number++) {
-                if (number % SOME == 0 && System.nanoTime() - start > length) {
-                    break;
-                }
-                keys.fill(key, number);
-                values.fill(value, number, 0);
-                bulk.put(key, value);
-            }
-            bulk.finish();
+            LoadWorkload.put(
+                    store.bulk(context.way(), sorted), new Keys(sorted), values, small.keyCount(), Ballast.NONE);
+            results.all().putIfAbsent(Results.COLD_RATE, small.keyCount() * 1e9 / (System.nanoTime() - start));
         });
+        return results.set(Results.WARM_UP_SECONDS, Jit.warmUp(context.seconds(), load));
     }
 
     /** Like {@link #puts}, for the machine's limit. */

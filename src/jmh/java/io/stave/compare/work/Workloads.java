@@ -13,7 +13,7 @@ public final class Workloads {
     /** A load that does not depend on how fast a hypervisor provides memory. */
     public static final String LOAD_RECYCLED = "load-recycled";
 
-    /** The workload that overwrites the loaded store twice. */
+    /** The workload that overwrites the loaded store. */
     public static final String OVERWRITE = "overwrite";
 
     /** Takes minutes per store, so it runs only if it is named. */

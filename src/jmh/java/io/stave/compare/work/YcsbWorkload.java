@@ -70,12 +70,10 @@ final class YcsbWorkload implements Workload {
         Store store = context.open(Mode.UNFORCED, false);
         try {
             CacheWarmer.over(store, context);
-            WorkerGroup.Done done = WorkerGroup.run(
-                    THREADS,
-                    context.seconds(),
-                    context.seconds(),
-                    thread -> new Replay(store, keys, values, traces[thread], context.keyCount(), revisions));
-            figures.rate(done.operations(), done.nanos());
+            WorkerGroup.WorkerFactory replays =
+                    thread -> new Replay(store, keys, values, traces[thread], context.keyCount(), revisions);
+            figures.setAll(
+                    WorkerGroup.measure(THREADS, context.seconds(), replays).all());
             Check.sample(store, keys, values, context.keyCount(), context.seed());
             ProcessStats.memory(figures);
             figures.setAll(store.figures());

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,6 +34,7 @@ class ReportTest {
         assertEquals("250 ms", Unit.SECONDS.text(0.25));
         assertEquals("1.50 GiB", Unit.BYTES.text(3L << 29));
         assertEquals("1.10 M/s (0.90–1.20)", Unit.RATE.text(new Spread(1.1e6, 9e5, 1.2e6, 3)));
+        assertEquals("0.089×", Text.times(1 / 11.2));
     }
 
     @Test
@@ -50,7 +52,7 @@ class ReportTest {
                 "PROCESS_CRASH");
         assertTrue(page.contains("| Load, single puts | 700/s (600–900) | 100/s, 7.0× |  |"), page);
         assertTrue(page.contains("| Get, 1 thread | 100/s | failed | **200/s, 0.50×** |"), page);
-        assertTrue(page.contains("- lmdb, with 1,000 keys and 1,024-byte values: *Get, 1 thread* (throughput)."), page);
+        assertTrue(page.contains("lmdb is faster at gets in memory."), page);
         assertTrue(page.contains("rocksdb-tuned, get-1, 1,024-byte values, round 1: failed, broke"), page);
         assertEquals(page.indexOf("700/s"), page.lastIndexOf("700/s"), page);
     }
@@ -100,23 +102,58 @@ class ReportTest {
     }
 
     @Test
-    void lossesOutsideTheSummaryTableAreListed() throws IOException {
-        String page = page(List.of(median("stave", 100), median("lmdb", 50)), "PROCESS_CRASH");
-        assertTrue(page.contains("1 thread* (median)."), page);
+    void rateIsMarkedIfTheCompilerHadNotSettled() throws IOException {
+        String page = page(List.of(get("stave", 0.3), get("lmdb", 0.02)), "PROCESS_CRASH");
+        assertTrue(page.contains("| Get, 1 thread | 100/s † | 100/s, 1.00× |") && page.contains("† marks"), page);
+        assertFalse(page(List.of(get("stave", 0.02)), "PROCESS_CRASH").contains("†"));
     }
 
     @Test
-    void onlyThePerformanceSectionOfTheReadmeIsReplaced() throws IOException {
-        Path readme = Files.writeString(root.resolve("README.md"), "# A\n\n## Performance\n\nstale\n\n## B\n\nkept\n");
-        page(List.of(measured("load", "stave", 300), measured("load", "rocksdb-tuned", 100)), "PROCESS_CRASH");
+    void onlyTheFiguresOfTheReadmeAreReplaced() throws IOException {
+        Path readme = Files.writeString(root.resolve("README.md"), """
+                | On stale CPUs | Conditions | Stave | RocksDB |
+                |---|---|--:|--:|
+                | [Puts](docs/PERFORMANCE.md#in-memory) | stale | 1 | 2 |
+                | [Gets](docs/PERFORMANCE.md#in-memory) | stale | 1 | 2 |
+                | [Restart](docs/performance/RESTART.md) | kept | 1 | 2 |
+
+                ## Performance
+
+                stale
+
+                ## B
+                """);
+        page(
+                List.of(
+                        measured("get-1", "stave", 436_499),
+                        measured("get-1", "rocksdb-tuned", 99.96),
+                        measured("overwrite", "stave", 100),
+                        measured("overwrite", "rocksdb-tuned", 450)),
+                "PROCESS_CRASH");
         String text = Files.readString(readme);
-        assertTrue(text.startsWith("# A\n\n## Performance\n\n![") && text.endsWith("\n\n## B\n\nkept\n"), text);
-        assertTrue(text.replace('\n', ' ').contains("3.0× for unsynced loads") && !text.contains("stale"), text);
+        assertTrue(text.contains("1,024-byte values, all in the page cache | 436,000 | 100 |\n| [Restart]"), text);
+        assertTrue(text.contains("overwrites in memory are 4.5 times slower."), text);
+        assertTrue(text.endsWith("\n\n## B\n") && !text.contains("stale"), text);
+    }
+
+    @Test
+    void committedPagesMatchTheCommittedResults() throws IOException {
+        Path project = Stream.iterate(Path.of("").toAbsolutePath(), Path::getParent)
+                .filter(directory -> Files.exists(directory.resolve("docs").resolve(Report.DATA)))
+                .findFirst()
+                .orElseThrow();
+        Files.copy(project.resolve("README.md"), root.resolve("README.md"));
+        new Report(Run.read(project.resolve("docs").resolve(Report.DATA))).write(root.resolve("docs"));
+        for (String page : List.of("README.md", "docs/PERFORMANCE.md", "docs/performance/RESULTS.md")) {
+            assertEquals(
+                    Files.readString(root.resolve(page)),
+                    Files.readString(project.resolve(page)),
+                    "run ./bench report");
+        }
     }
 
     @Test
     void resultsBeyondMemoryHaveTheirOwnSectionEvenAtTheSameSize() throws IOException {
-        Path readme = Files.writeString(root.resolve("README.md"), "## Performance\n\n## B\n");
         String page = page(
                 List.of(cold("stave", 30), cold("rocksdb-tuned", 20), measured("get-1", "stave", 900)),
                 "PROCESS_CRASH");
@@ -125,7 +162,6 @@ class ReportTest {
         assertTrue(page.substring(section).contains("| Get, 16 threads | 30.0/s | 20.0/s, 1.50× |"), page);
         String chart = Files.readString(root.resolve("docs/performance/overview.svg"));
         assertTrue(chart.matches("(?s).*In memory.*900/s.*More data than memory.*30.0/s.*"), chart);
-        assertTrue(Files.readString(readme).replace('\n', ' ').contains("1.50× for gets from 16 threads"));
     }
 
     @Test
@@ -172,9 +208,9 @@ class ReportTest {
         return new Measurement(round, work, peer, way, 1_000, 1024, Status.OK, "", 1, Map.of("opsPerSecond", rate));
     }
 
-    private static Measurement median(String peer, double micros) {
-        return new Measurement(
-                0, "durable-1", peer, "PUT", 1_000, 1024, Status.OK, "", 1, Map.of("putP50Micros", micros));
+    private static Measurement get(String peer, double compilingShare) {
+        Map<String, Double> figures = Map.of("opsPerSecond", 100.0, "compilingShare", compilingShare);
+        return new Measurement(0, "get-1", peer, "PUT", 1_000, 1024, Status.OK, "", 1, figures);
     }
 
     private static Measurement longRun(String peer, double micros) {

@@ -15,6 +15,8 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 /** Tests benchmark results: medians, fairness rules and serialization. */
@@ -80,12 +82,22 @@ class ResultTest {
     }
 
     @Test
-    void partialRepetitionKeepsTheFirstCommitAndNamesItsOwn() {
-        Map<String, String> later = Map.of("commit", "bbb", "started", "today");
-        assertEquals(later, Run.NOTHING.factsWith(later, "load"));
-        Run before = new Run(Map.of("commit", "aaa"), Map.of(), List.of(measured(1, "stave", 1)));
-        assertEquals(
-                Map.of("commit", "aaa", "measured again today", "load at commit bbb"), before.factsWith(later, "load"));
+    void replacedPartLeavesNothingBehindAndOthersKeepTheirFacts() {
+        Measurement scans = new Measurement(0, "scans", "stave", "PUT", 1_000, 100, Status.OK, "", 1, Map.of());
+        Predicate<Measurement> inMemory = one -> one.work().equals("get-1");
+        Run run = Run.NOTHING
+                .with("in-memory", inMemory, part(Map.of("commit", "aaa", "heap", "1g"), measured(0, "lmdb", 1)))
+                .with("scans", inMemory.negate(), part(Map.of("commit", "bbb"), scans))
+                .with("in-memory", inMemory, part(Map.of("commit", "ccc"), measured(0, "stave", 2)));
+        assertEquals(List.of(scans, measured(0, "stave", 2)), run.measurements());
+        assertEquals(Set.of("stave"), run.peers().keySet());
+        assertEquals(Map.of("commit", "ccc"), run.factsOf("in-memory"));
+        assertEquals(Map.of("commit", "bbb"), run.factsOf("scans"));
+    }
+
+    private static Run part(Map<String, String> facts, Measurement one) {
+        Run.PeerFacts peer = new Run.PeerFacts(one.peer(), "1", "FORCED", "null", true, "none", List.of(), List.of());
+        return new Run(facts, Map.of(one.peer(), peer), List.of(one));
     }
 
     @Test

@@ -1,0 +1,129 @@
+package io.stave.compare.report;
+
+import io.stave.compare.peer.Peers;
+import io.stave.compare.report.Comparison.Topic;
+import io.stave.compare.result.Spread;
+import io.stave.compare.work.Phase;
+import io.stave.compare.work.Results;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Writes the README's figures: its section on performance, and the rows of its headline table that link to the summary
+ * page. A figure that has no result is left out, so none can be stale.
+ */
+final class Readme {
+    private static final Pattern SECTION = Pattern.compile("(?ms)(?<=^## Performance\n\n).*?(?=^## )");
+    private static final Pattern TABLE = Pattern.compile(
+            "(?m)^\\|.*\\| Conditions \\| Stave \\| RocksDB \\|\n.*\n(\\|.*" + Pattern.quote(Report.PAGE) + ".*\n)*");
+
+    private final List<Comparison> featured;
+    private final Path file;
+    private final String links;
+
+    Readme(List<Comparison> featured, Path docs) {
+        Path directory = docs.toAbsolutePath().normalize();
+        this.featured = featured;
+        file = directory.resolveSibling("README.md");
+        links = directory.getFileName() + "/";
+    }
+
+    /** Does nothing if there is no README next to the documentation directory. */
+    void update(boolean hasChart) throws IOException {
+        if (Files.exists(file)) {
+            String text = TABLE.matcher(Files.readString(file)).replaceFirst(Matcher.quoteReplacement(table()));
+            String section = (hasChart ? PageText.image(links + Report.CHART) : "") + paragraph();
+            Files.writeString(file, SECTION.matcher(text).replaceFirst(Matcher.quoteReplacement(section)));
+        }
+    }
+
+    private String table() {
+        return Text.row("On " + featured.get(0).fact("CPUs") + " CPUs", "Conditions", "Stave", "RocksDB")
+                + "|---|---|--:|--:|\n"
+                + row(
+                        Topic.IN_MEMORY,
+                        Metric.named("get-1", Results.RATE),
+                        "Gets per second",
+                        "one thread; %1$s %2$s, all in the page cache")
+                + row(
+                        Topic.BEYOND_MEMORY,
+                        Metric.beyondMemory(Phase.GET_16),
+                        "Gets per second beyond memory",
+                        "16 threads; %1$s %2$s, %3$s")
+                + row(
+                        Topic.IN_MEMORY,
+                        Metric.named("durable-64", Results.RATE),
+                        "Durable puts per second",
+                        "64 threads; new keys with %2$s, each waiting for an fsync");
+    }
+
+    /** The conditions are a format for the number of keys, the values and the memory limit. */
+    private String row(Topic topic, Metric metric, String title, String conditions) {
+        return comparison(topic)
+                .filter(one -> one.advantage(metric, PageText.ROCKSDB).isPresent())
+                .map(one -> {
+                    Map<String, Spread> results = one.results(metric);
+                    return Text.row(
+                            "[" + title + "](" + links + Report.PAGE + topic.anchor() + ")",
+                            conditions.formatted(
+                                    Text.count(one.keys()),
+                                    Text.count(one.valueBytes()) + "-byte values",
+                                    one.memory()),
+                            rate(results.get(Peers.STAVE)),
+                            rate(results.get(PageText.ROCKSDB)));
+                })
+                .orElse("");
+    }
+
+    private static String rate(Spread spread) {
+        return String.format(
+                Locale.ROOT, "%,.0f", BigDecimal.valueOf(spread.median()).round(new MathContext(3)));
+    }
+
+    private String paragraph() {
+        Metric scan = Metric.named("scans", Phase.LONG_SCAN.figure(Results.RATE));
+        List<String> clauses = Stream.of(
+                        clause(
+                                Topic.IN_MEMORY,
+                                Metric.named("overwrite", Results.RATE),
+                                "unsynced overwrites in memory"),
+                        clause(Topic.SCANS, scan, "scans of 100 entries in memory"),
+                        clause(
+                                Topic.BEYOND_MEMORY,
+                                Metric.beyondMemory(Phase.LONG_SCAN),
+                                "scans with more data than memory"))
+                .flatMap(Optional::stream)
+                .toList();
+        return Text.paragraph(
+                (clauses.isEmpty() ? "" : "Compared with tuned RocksDB, " + Text.enumerate(clauses) + ". ")
+                        + "[PERFORMANCE.md](" + links + Report.PAGE
+                        + ") has the conditions, latencies, disk use, and the workloads in which other stores win.");
+    }
+
+    private Optional<String> clause(Topic topic, Metric metric, String subject) {
+        return comparison(topic)
+                .flatMap(one -> one.advantage(metric, PageText.ROCKSDB))
+                .map(ratio -> subject + " are " + speed(ratio));
+    }
+
+    private static String speed(double ratio) {
+        double factor = Math.max(ratio, 1 / ratio);
+        return factor < Comparison.CLEARLY
+                ? "about as fast"
+                : String.format(Locale.ROOT, "%.1f times %s", factor, ratio > 1 ? "faster" : "slower");
+    }
+
+    private Optional<Comparison> comparison(Topic topic) {
+        return featured.stream().filter(one -> one.topic() == topic).findFirst();
+    }
+}
