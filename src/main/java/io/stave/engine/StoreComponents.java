@@ -150,7 +150,7 @@ public final class StoreComponents {
                 errorHandler,
                 recovered.manifest(),
                 recovered.nextSegmentId(),
-                space::makeRoomForManifest,
+                () -> reserve.shrinkForManifest(segments.list().size() + 1),
                 new ChangeRetention(
                         options.keepChanges(), clock, recovered.manifest().retention(), recovered.nextSequence() - 1));
         manifestEditor.beginEpoch(epochId(recovered.manifest().generation()), recovered.nextSequence() - 1);

@@ -5,7 +5,10 @@ import io.stave.DiskRoom.Level;
 import io.stave.StoreFullException;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.StoreLog;
+import io.stave.engine.disk.MergeSpace.Reservation;
 import io.stave.engine.format.compression.ZstdLibrary;
+import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.LiveSegments;
 import java.io.IOException;
@@ -76,9 +79,6 @@ public final class DiskSpace {
      * Whether the last append was rejected. If so, puts are rejected before they join a group that may contain deletes.
      */
     private volatile boolean low;
-
-    /** Whether the reserve file was truncated and has not been fully regrown. */
-    private volatile boolean lent;
 
     /** The most recently reported level. */
     private final AtomicReference<Level> reportedLevel = new AtomicReference<>(Level.AMPLE);
@@ -287,48 +287,72 @@ public final class DiskSpace {
 
     /** The bytes available for a merge's output, after allowing for its hint and the MANIFEST. */
     public long roomForCopies() throws IOException {
-        long room =
-                Math.max(0, file.all() + rootReservedBytes() - DiskShares.mergeOverhead(segments, file.volumeBytes()));
+        long room = Math.max(0, available() - DiskShares.mergeOverhead(segments, file.volumeBytes()));
         return room - room / (DiskShares.HINT_SHARE + 1);
     }
 
+    /** Writes a file. */
+    public interface Writer {
+        void write() throws IOException;
+    }
+
     /**
-     * Reserves space for the hint of a segment being sealed, until {@link #hintEnded}. Returns false if that would use
-     * the merge share. Only one hint may be pending at a time.
+     * Runs {@code writer} with space reserved for the hint of a log segment. Only one hint may be written at a time.
+     *
+     * @param missing whether the hint was found missing at open. Its space is normally kept free already, and it may
+     *     use only the margin besides. The hint of a segment being sealed may use all but the merge share.
+     * @throws NoSpaceException if the hint does not fit
      */
-    public boolean makeRoomForHint(long bytes) throws IOException {
+    public void writeHint(long id, long bytes, boolean missing, Writer writer) throws IOException {
         hintInFlight = bytes; // first, or deletes could claim the same space
-        boolean fits = file.all() + rootReservedBytes() - bytes >= shares().merge();
-        if (fits) {
-            makeRoom(bytes);
+        try {
+            if (missing) {
+                checkHint(id, spareWithMargin() >= 0, "merges and deletes");
+            } else {
+                checkHint(id, available() - bytes >= shares().merge(), "merges");
+                makeRoom(bytes);
+            }
+            writer.write();
+        } finally {
+            hintInFlight = 0;
         }
-        return fits;
+    }
+
+    private static void checkHint(long id, boolean fits, String reservedFor) throws NoSpaceException {
+        if (!fits) {
+            throw new NoSpaceException(HintFile.name(id), "the remaining space is reserved for " + reservedFor);
+        }
+    }
+
+    /** Reserves space for merge output, taking it from the reserve file if necessary. Merges only. */
+    public Reservation reserveOutput(long bytes) throws IOException {
+        Reservation reserved = round.new Reservation(bytes);
+        makeRoom(bytes);
+        return reserved;
     }
 
     /**
-     * Reserves space for a hint found missing at open. Its space is normally kept free already, unless the disk was
-     * fuller at open. It fits if all shares except the margin are available.
+     * Like {@link #reserveOutput}, for a part of an output's hint.
+     *
+     * @param bytesToCopy what the round has yet to copy, for which the hint must leave room
+     * @throws NoSpaceException if the hint would use the MANIFEST's space, or what the next merge needs once this one
+     *     has deleted its inputs
      */
-    public boolean makeRoomForMissingHint(long bytes) throws IOException {
-        hintInFlight = bytes;
+    public Reservation reserveOutputHint(long id, long bytes, long bytesToCopy) throws IOException {
         DiskShares shares = shares();
-        return file.all() >= shares.floorForPuts() - shares.margin();
-    }
-
-    /** Releases the reservation for a hint that was written or abandoned. */
-    public void hintEnded() {
-        hintInFlight = 0;
-    }
-
-    /** Frees space from the reserve file, if it has any, for merge output that is about to be written. Merges only. */
-    public void makeRoomForCopies(long bytes) throws IOException {
-        round.copying(bytes);
-        makeRoom(bytes);
+        long all = available() - bytes - bytesToCopy;
+        boolean fits = all >= shares.floorForPuts()
+                || (all >= DiskShares.mergeOverhead(segments, file.volumeBytes())
+                        && all + round.bytesToFree() >= shares.merge() + round.lent());
+        checkHint(id, fits, "merges");
+        Reservation reserved = reserveOutput(bytes + bytesToCopy);
+        reserved.release(bytesToCopy);
+        return reserved;
     }
 
     /**
      * Whether a round may write more than it would copy verbatim. It must leave the share for deletes free meanwhile,
-     * and all shares if the store grows. {@code outputBytes} includes what {@link #makeRoomForCopies} has announced.
+     * and all shares if the store grows. {@code outputBytes} includes what is reserved.
      */
     public boolean roomToExpand(long inputBytes, long outputBytes) throws IOException {
         DiskShares shares = shares();
@@ -341,42 +365,32 @@ public final class DiskSpace {
                 && (growth <= 0 || spare + shares.margin() / 2 >= uncounted);
     }
 
-    /**
-     * Frees space for the hint of a merge output. Returns false if that would use the MANIFEST's space, or what the
-     * next merge needs once this one has deleted its inputs. Merges only.
-     */
-    public boolean makeRoomForHintOfCopies(long bytes) throws IOException {
-        DiskShares shares = shares();
-        long all = file.all() + rootReservedBytes() - bytes;
-        boolean fits = all >= shares.floorForPuts()
-                || (all >= DiskShares.mergeOverhead(segments, file.volumeBytes())
-                        && all + round.bytesToFree() >= shares.merge() + round.lent());
-        if (fits) {
-            makeRoomForCopies(bytes);
-        }
-        return fits;
-    }
-
     /** Whether an optional file fits without using the shares of merges, deletes and hints. */
     public boolean roomForOptionalFile(long bytes) {
         try {
-            DiskShares shares = shares();
-            return file.all() - shares.floorForPuts() + shares.margin() >= bytes;
+            return spareWithMargin() >= bytes;
         } catch (IOException e) {
             return false;
         }
+    }
+
+    private long spareWithMargin() throws IOException {
+        DiskShares shares = shares();
+        return file.all() - shares.floorForPuts() + shares.margin();
+    }
+
+    /** All the space that merges and deletes can use. */
+    private long available() throws IOException {
+        return file.all() + rootReservedBytes();
     }
 
     /** Truncates the reserve file if fewer than {@code bytes} are free. */
     private void makeRoom(long bytes) throws IOException {
         long slack = DiskShares.slack(file.volumeBytes());
         long missing = bytes + slack - directory.usableBytes() - rootReservedBytes();
-        boolean unused = missing > 0 && lends(file.shrink(missing + slack));
-    }
-
-    /** Truncates the reserve file to make room for a MANIFEST, and returns whether that freed any space. */
-    public boolean makeRoomForManifest() {
-        return lends(file.shrinkForManifest(segments.list().size() + 1));
+        if (missing > 0) {
+            file.shrink(missing + slack);
+        }
     }
 
     /** If zstd-jni could not be unpacked, lets a read use its share of the reserve, until {@link #close}. */
@@ -389,25 +403,18 @@ public final class DiskSpace {
     private @Nullable Path lendToZstd() {
         DiskShares shares = shares();
         long spare = Math.min(shares.library(), file.bytes() - shares.merge() - shares.deletes());
-        boolean freed = spare > 0 && lends(file.shrink(spare));
+        boolean freed = spare > 0 && file.shrink(spare);
         return freed || roomForOptionalFile(ZstdLibrary.UNPACKED_BYTES) ? directory.path() : null;
     }
 
     /** Deletes the reserve file, and returns whether that freed any space. */
     public boolean release() {
-        return lends(file.release());
-    }
-
-    private boolean lends(boolean some) {
-        if (some) {
-            lent = true;
-        }
-        return some;
+        return file.shrink(Long.MAX_VALUE);
     }
 
     /** Whether the disk is so full that the reserve file exists, or would if its space were not in use. */
     public boolean tight() {
-        return lent || file.bytes() > 0;
+        return file.lent || file.bytes() > 0;
     }
 
     /** Regrows the reserve file as far as space allows. Failures are harmless. */
@@ -415,31 +422,27 @@ public final class DiskSpace {
         try {
             DiskShares shares = shares();
             long all = freeFor(0, shares);
-            boolean tight = isTight(all, shares);
+            boolean tight = all < (file.bytes() > 0 ? 2L : 1L) * TIGHT_FACTOR * shares.reserve();
             report(shares, all);
             if (tight) {
                 hold(shares);
-            } else if (file.bytes() > 0) {
-                boolean unused = file.release();
+            } else {
+                release();
             }
-            lent = tight && file.bytes() < shares.reserve();
+            file.lent = tight && file.bytes() < shares.reserve();
         } catch (IOException e) {
             logger.debug("could not determine the free disk space", e);
         }
     }
 
-    private boolean isTight(long all, DiskShares shares) {
-        return all < (file.bytes() > 0 ? 2L : 1L) * TIGHT_FACTOR * shares.reserve();
-    }
-
     private void hold(DiskShares shares) throws IOException {
         long reserve = shares.reserve();
         if (file.bytes() > reserve + shares.margin() / 2) {
-            boolean unused = file.shrink(file.bytes() - reserve);
+            file.shrink(file.bytes() - reserve);
         }
         boolean more = true;
         while (more && file.bytes() < reserve) {
-            long maxBytes = file.all() + rootReservedBytes() - shares.hints() - shares.margin();
+            long maxBytes = available() - shares.hints() - shares.margin();
             more = maxBytes > file.bytes() && file.grow(Math.min(reserve, maxBytes));
         }
     }

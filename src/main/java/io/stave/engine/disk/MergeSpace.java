@@ -69,19 +69,31 @@ public final class MergeSpace {
         }
     }
 
-    /** Records that {@code bytes} are about to be written. */
-    void copying(long bytes) {
-        add(bytes, bytes);
-    }
+    /** Space for output, which other writers must leave free until it is written or closed, or the round ends. */
+    public final class Reservation implements AutoCloseable {
+        private long pending;
 
-    /** Records that {@code bytes} of the announced output have been written. */
-    public void copied(long bytes) {
-        add(-bytes, 0);
-    }
+        Reservation(long bytes) {
+            pending = bytes;
+            add(bytes, bytes);
+        }
 
-    /** Records that {@code bytes} of the announced output will not be written. */
-    public void notCopied(long bytes) {
-        add(-bytes, -bytes);
+        /** Records that the output now occupies the space. */
+        public void written() {
+            add(-pending, 0);
+            pending = 0;
+        }
+
+        /** Releases the space, unless the output was written. */
+        @Override
+        public void close() {
+            release(pending);
+        }
+
+        void release(long bytes) {
+            add(-bytes, -bytes);
+            pending -= bytes;
+        }
     }
 
     private void add(long pending, long output) {

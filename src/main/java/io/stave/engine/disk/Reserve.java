@@ -41,6 +41,9 @@ public final class Reserve {
     private volatile long length;
     private @Nullable WritableFile file;
 
+    /** Whether the file was truncated and has not been fully regrown. */
+    volatile boolean lent;
+
     private Reserve(StoreDirectory directory, long volume, long length) {
         this.directory = directory;
         this.logger = new StoreLog(directory.path());
@@ -120,6 +123,7 @@ public final class Reserve {
             if (length == 0) {
                 return false;
             }
+            lent = true;
             cut((length - Math.min(length, bytes)) / BLOCK * BLOCK);
             return true;
         } finally {
@@ -131,18 +135,6 @@ public final class Reserve {
     public boolean shrinkForManifest(int segments) {
         // Doubling allows for partially filled blocks, and for the longer entries of a compressed store.
         return shrink(2 * ManifestFile.length(segments, false));
-    }
-
-    /** Deletes the file, and returns whether any space was freed. */
-    boolean release() {
-        mutex.lock();
-        try {
-            boolean held = length > 0;
-            cut(0);
-            return held;
-        } finally {
-            mutex.unlock();
-        }
     }
 
     private void cut(long to) {

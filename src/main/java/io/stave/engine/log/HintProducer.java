@@ -15,7 +15,6 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordEstimate;
 import io.stave.engine.io.ForceFailedException;
-import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.HintBuilder;
 import io.stave.engine.segments.LiveSegments;
@@ -112,21 +111,15 @@ public final class HintProducer {
     /** A segment without a hint, and its estimated record count. */
     private record Missing(ListedSegment listed, Segment segment, long records) {}
 
-    /** An operation whose failure is harmless. */
-    private interface Attempt {
-        void run() throws IOException;
-    }
-
-    private void attempt(Attempt attempt) {
+    /** Runs an operation whose failure is harmless. */
+    private void attempt(DiskSpace.Writer operation) {
         try {
-            attempt.run();
+            operation.write();
             errorHandler.recoverable().succeeded(Work.HINTS);
         } catch (ForceFailedException e) {
             throw errorHandler.stop(e);
         } catch (IOException | CorruptionException | FormatVersionException | OutOfMemoryError e) {
             errorHandler.recoverable().failed(Work.HINTS, e);
-        } finally {
-            space.hintEnded();
         }
     }
 
@@ -137,14 +130,8 @@ public final class HintProducer {
      */
     void make(ListedSegment sealed, long bytes) {
         try (HintBuffer noted = take(sealed.id())) {
-            attempt(() -> {
-                if (!space.makeRoomForHint(bytes)) {
-                    throw new NoSpaceException(
-                            HintFile.name(sealed.id()), "the remaining space is reserved for merges");
-                }
-                // Sequences in the log are consecutive.
-                builder.buildOfLog(sealed, sealed.maxSequence() - sealed.minSequence() + 1, noted);
-            });
+            long records = sealed.maxSequence() - sealed.minSequence() + 1; // sequences in the log are consecutive
+            attempt(() -> space.writeHint(sealed.id(), bytes, false, () -> builder.buildOfLog(sealed, records, noted)));
         }
     }
 
@@ -202,11 +189,12 @@ public final class HintProducer {
     private void build(Missing next) throws IOException {
         ListedSegment segment = next.listed();
         try {
-            if (!space.makeRoomForMissingHint(next.segment().hint().pendingBytes())) {
-                throw new NoSpaceException(
-                        HintFile.name(segment.id()), "the remaining space is reserved for merges and deletes");
-            }
-            namesToForce |= builder.build(segment, next.records(), () -> ended);
+            long bytes = next.segment().hint().pendingBytes();
+            space.writeHint(
+                    segment.id(),
+                    bytes,
+                    true,
+                    () -> namesToForce |= builder.build(segment, next.records(), () -> ended));
         } catch (ForceFailedException e) {
             throw e;
         } catch (IOException e) {

@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import io.stave.engine.disk.MergeSpace.Reservation;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintBatch;
 import io.stave.engine.format.manifest.ListedSegment;
@@ -69,9 +70,11 @@ final class MergeOutput implements Closeable {
 
     private void write(WritableFile file, ByteBuffer copies, long position) throws IOException {
         int bytes = copies.remaining();
-        context.budget().reserve(bytes);
-        file.write(copies, position);
-        context.store().space().round().copied(bytes);
+        try (Reservation reserved = context.store().space().reserveOutput(bytes)) {
+            context.budget().spend(bytes);
+            file.write(copies, position);
+            reserved.written();
+        }
         unsynced += bytes;
         if (unsynced >= (context.yieldsDisk().getAsBoolean() ? BYTES_PER_YIELDING_SYNC : BYTES_PER_SYNC)) {
             unsynced = 0;

@@ -39,9 +39,8 @@ final class OutputBudget {
                 .sum();
     }
 
-    /** Makes room for output that is about to be written, or throws {@link ExceededException}. */
-    void reserve(int bytes) throws IOException {
-        space.makeRoomForCopies(bytes);
+    /** Counts output that is reserved and about to be written, or throws {@link ExceededException}. */
+    void spend(int bytes) throws IOException {
         written += bytes;
         boolean fits = written <= verbatimBytes
                 || switch (growth) {

@@ -1,18 +1,20 @@
 package io.stave.engine.merge;
 
 import io.stave.engine.common.RecoverableErrors.Work;
+import io.stave.engine.disk.DiskSpace;
+import io.stave.engine.disk.MergeSpace.Reservation;
 import io.stave.engine.format.hint.HintBatch;
 import io.stave.engine.format.hint.HintCursor;
-import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.hint.HintWriter;
 import io.stave.engine.format.hint.RunWriter;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.ForceFailedException;
-import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.log.WriteContext;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,10 +36,12 @@ final class OutputHint implements Closeable {
 
     private long runBytes;
 
+    /** The space for the runs so far, which are buffered or rewritten until the file is complete. */
+    private final List<Reservation> reserved = new ArrayList<>();
+
     private @Nullable RunWriter writer;
     private long entries;
     private long expectedEntries;
-    private long reservedBytes;
     private boolean needsScan;
     private boolean failed;
 
@@ -69,7 +73,7 @@ final class OutputHint implements Closeable {
      */
     void writeRun(HintBatch batch, double growth, long bytesToCopy) throws IOException {
         attempt(() -> {
-            reserve(bytesToCopy);
+            reserved.add(store.space().reserveOutputHint(id, runBytes, bytesToCopy));
             if (writer == null) {
                 expectedEntries = (long) (entries * growth);
                 writer = store.hints().newRunWriter(store.manifestEditor().storeId(), id, expectedEntries);
@@ -87,14 +91,6 @@ final class OutputHint implements Closeable {
         runBytes = 0;
     }
 
-    private void reserve(long bytesToCopy) throws IOException {
-        if (!store.space().makeRoomForHintOfCopies(runBytes + bytesToCopy)) {
-            throw new NoSpaceException(HintFile.name(id), "the remaining space is reserved for merges");
-        }
-        store.space().round().notCopied(bytesToCopy);
-        reservedBytes += runBytes;
-    }
-
     /** Completes the file, after the last run. */
     void finish(ListedSegment output) throws IOException {
         attempt(() -> {
@@ -104,7 +100,7 @@ final class OutputHint implements Closeable {
                 close();
                 scan(output);
             }
-            store.space().round().copied(reservedBytes);
+            reserved.forEach(Reservation::written);
             store.errorHandler().recoverable().succeeded(Work.HINTS);
         });
     }
@@ -118,20 +114,16 @@ final class OutputHint implements Closeable {
         });
     }
 
-    private interface Step {
-        void run() throws IOException;
-    }
-
-    private void attempt(Step step) throws IOException {
+    private void attempt(DiskSpace.Writer step) throws IOException {
         try {
             if (!failed) {
-                step.run();
+                step.write();
             }
         } catch (ForceFailedException e) {
             throw e;
         } catch (IOException e) {
             failed = true;
-            store.space().round().notCopied(reservedBytes);
+            reserved.forEach(Reservation::close);
             store.errorHandler().recoverable().failed(Work.HINTS, e);
             try {
                 close();

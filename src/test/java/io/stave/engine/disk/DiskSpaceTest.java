@@ -16,8 +16,10 @@ import io.stave.StoreListener;
 import io.stave.engine.Engine;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.EventDispatcher;
+import io.stave.engine.disk.MergeSpace.Reservation;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.Mapping;
+import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
@@ -48,6 +50,7 @@ class DiskSpaceTest {
     private final SimulatedDirectory disk = new SimulatedDirectory();
     private final GateDirectory directory = new GateDirectory(disk);
     private final AtomicInteger refusals = new AtomicInteger();
+    private Reserve reserve;
     private DiskSpace space;
 
     @BeforeEach
@@ -59,11 +62,12 @@ class DiskSpaceTest {
     private DiskSpace space(long segmentLength, Segment... segments) {
         try {
             LiveSegments live = new LiveSegments(List.of(segments));
+            reserve = Reserve.open(directory);
             return new DiskSpace(
                     directory,
                     live,
                     new SegmentSizing(live, MergePolicy.automatic(), segmentLength, 1L << 40),
-                    Reserve.open(directory),
+                    reserve,
                     refusals::incrementAndGet,
                     new EventDispatcher(Path.of("test"), StoreListener.NONE, EngineSettings.INLINE));
         } catch (IOException e) {
@@ -137,8 +141,7 @@ class DiskSpaceTest {
     @Test
     void mergeOutputAlreadyWrittenIsNotReservedTwice() throws IOException {
         space.round().begin(List.of(sealed(80_000, 60_000)));
-        space.makeRoomForCopies(60_000);
-        space.round().copied(60_000);
+        space.reserveOutput(60_000).written();
         directory.usable(KEPT - 60_000 + 1000);
         space.admit(1000, 0, false);
         space.round().end();
@@ -149,14 +152,13 @@ class DiskSpaceTest {
     @Test
     void writesCannotUseSpaceReservedForMergeOutput() throws IOException {
         space.round().begin(List.of(sealed(80_000, 60_000)));
-        space.makeRoomForCopies(60_000);
+        Reservation reserved = space.reserveOutput(60_000);
         directory.usable(MERGE + 100);
         assertThrows(StoreFullException.class, () -> space.admit(101, 0, true));
         space.admit(100, 0, true);
-        space.round().notCopied(60_000);
+        reserved.close();
         assertThrows(StoreFullException.class, () -> space.admit(101, 0, true));
-        space.makeRoomForCopies(60_000);
-        space.round().copied(60_000);
+        space.reserveOutput(60_000).written();
         directory.usable(MERGE - 60_000 + 100);
         assertThrows(StoreFullException.class, () -> space.admit(101, 0, true));
         space.admit(100, 0, true);
@@ -167,15 +169,13 @@ class DiskSpaceTest {
     void spaceFreedByMergeRefillsTheMergeReserveFirst() throws IOException {
         Segment input = sealed(50_000, 40_000);
         space.round().begin(List.of(input));
-        space.makeRoomForCopies(40_000);
-        space.round().copied(40_000);
+        space.reserveOutput(40_000).written();
         directory.usable(MERGE - 40_000);
         space.round().deleteInput(input, () -> directory.usable(MERGE + 10_000));
         assertThrows(StoreFullException.class, () -> space.admit(10_001, 0, true));
         space.admit(10_000, 0, true);
         space.round().begin(List.of(sealed(50_000, 40_000)));
-        space.makeRoomForCopies(40_000);
-        space.round().copied(40_000);
+        space.reserveOutput(40_000).written();
         directory.usable(MERGE - 40_000);
         space.round().abandon(() -> directory.usable(MERGE));
         assertThrows(StoreFullException.class, () -> space.admit(1, 0, true));
@@ -186,8 +186,7 @@ class DiskSpaceTest {
     void deleteOnFullDiskWaitsWhileMergeInputIsBeingRemoved() throws Exception {
         Segment input = sealed(50_000, 40_000);
         space.round().begin(List.of(input));
-        space.makeRoomForCopies(40_000);
-        space.round().copied(40_000);
+        space.reserveOutput(40_000).written();
         directory.usable(MERGE - 40_000);
         AtomicReference<Throwable> outcome = new AtomicReference<>();
         Thread deleter = new Thread(() -> {
@@ -211,10 +210,10 @@ class DiskSpaceTest {
     @Test
     void writesCannotUseSpaceReservedForHintBeingWritten() throws IOException {
         directory.usable(MERGE + 1000);
-        assertTrue(space.makeRoomForHint(600));
-        assertThrows(StoreFullException.class, () -> space.admit(401, 0, true));
-        space.admit(400, 0, true);
-        space.hintEnded();
+        space.writeHint(1, 600, false, () -> {
+            assertThrows(StoreFullException.class, () -> space.admit(401, 0, true));
+            space.admit(400, 0, true);
+        });
         space.admit(401, 0, true);
     }
 
@@ -222,8 +221,7 @@ class DiskSpaceTest {
     @Test
     void spaceIsReservedIfMergeOutputExceedsItsInput() throws IOException {
         space.round().begin(List.of(sealed(50_000, 50_000)));
-        space.makeRoomForCopies(90_000);
-        space.round().copied(90_000);
+        space.reserveOutput(90_000).written();
         directory.usable(MERGE - 50_000 + 100);
         space.admit(100, 0, true);
         assertThrows(StoreFullException.class, () -> space.admit(101, 0, true));
@@ -286,8 +284,8 @@ class DiskSpaceTest {
     @Test
     void hintAndStatsFilesDoNotUseSpaceReservedForMerges() throws IOException {
         directory.usable(MERGE + 500);
-        assertTrue(space.makeRoomForHint(500));
-        assertFalse(space.makeRoomForHint(501));
+        space.writeHint(1, 500, false, () -> {});
+        assertThrows(NoSpaceException.class, () -> space.writeHint(1, 501, false, () -> {}));
         directory.usable(MERGE + DELETES + 500);
         assertTrue(space.roomForOptionalFile(500));
         assertFalse(space.roomForOptionalFile(501));
@@ -298,24 +296,24 @@ class DiskSpaceTest {
     void mergeSkipsHintFileIfNextMergeWouldLackSpace() throws IOException {
         List<Segment> inputs = List.of(sealed(50_000, 10_000));
         space.round().begin(inputs);
-        space.makeRoomForCopies(10_000);
-        space.round().copied(10_000);
+        space.reserveOutput(10_000).written();
         directory.usable(MERGE - 10_000);
-        assertTrue(space.makeRoomForHintOfCopies(40_000));
+        space.reserveOutputHint(2, 40_000, 0);
         space.round().begin(inputs);
-        space.makeRoomForCopies(45_000);
-        space.round().copied(45_000);
+        space.reserveOutput(45_000).written();
         directory.usable(MERGE - 45_000);
-        assertFalse(space.makeRoomForHintOfCopies(40_000));
+        assertThrows(NoSpaceException.class, () -> space.reserveOutputHint(2, 40_000, 0));
         try (var hint = directory.create("0000000000000001.hint")) {
             hint.write(ByteBuffer.allocate(40_000), 0);
         }
         space.round().begin(inputs);
-        space.makeRoomForCopies(45_000);
-        space.round().copied(45_000);
-        assertTrue(space.makeRoomForHintOfCopies(40_000), "the new hint replaces the input's hint");
+        space.reserveOutput(45_000).written();
+        space.reserveOutputHint(2, 40_000, 0); // the new hint replaces the input's hint
         directory.usable(40_000);
-        assertFalse(space.makeRoomForHintOfCopies(40_000), "space is reserved for the MANIFEST");
+        assertThrows(
+                NoSpaceException.class,
+                () -> space.reserveOutputHint(2, 40_000, 0),
+                "space is reserved for the MANIFEST");
     }
 
     @Test
@@ -327,20 +325,20 @@ class DiskSpaceTest {
         long held = all - disk.usableBytes();
         assertTrue(held > MERGE && held <= 4 << 17, () -> held + " bytes");
         directory.usable(100);
-        space.makeRoomForCopies(50_000);
+        space.reserveOutput(50_000).written();
         assertEquals(all - held + 50_000 + 2 * 16_384 - 100, disk.usableBytes(), 4096);
         directory.usable(-1);
         space.round().end();
         space.refill();
         assertEquals(all - held, disk.usableBytes());
-        assertTrue(space.makeRoomForManifest());
+        assertTrue(reserve.shrinkForManifest(1));
         assertTrue(disk.usableBytes() > all - held);
         disk.capacity(VOLUME);
         space.refill();
         assertFalse(disk.exists(Reserve.NAME));
         assertFalse(space.tight());
         space.close();
-        assertFalse(space.makeRoomForManifest());
+        assertFalse(reserve.shrinkForManifest(1));
         assertEquals(List.of(), disk.leaks());
     }
 

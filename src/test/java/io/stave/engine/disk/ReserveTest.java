@@ -78,8 +78,8 @@ class ReserveTest {
     @Test
     void reserveFileIsReleasedOnlyOnce() throws IOException {
         Reserve reserve = reserve(PIECE);
-        assertTrue(reserve.release());
-        assertFalse(reserve.release());
+        assertTrue(reserve.shrink(Long.MAX_VALUE));
+        assertFalse(reserve.shrink(Long.MAX_VALUE));
         assertEquals(0, reserve.bytes());
         assertFalse(directory.exists(Reserve.NAME));
     }
