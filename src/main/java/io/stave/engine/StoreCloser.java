@@ -2,6 +2,7 @@ package io.stave.engine;
 
 import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
+import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.segments.Reclaimer;
 import java.io.IOException;
 import java.util.concurrent.locks.ReentrantLock;
@@ -178,6 +179,7 @@ public final class StoreCloser {
                 components.keydirHandle.close();
             }
             components.log.close();
+            ZstdLibrary.removeLender(components.zstdLender);
             components.space.close();
         }
     }

@@ -21,6 +21,7 @@ import io.stave.engine.disk.MergeController;
 import io.stave.engine.disk.Reserve;
 import io.stave.engine.disk.SegmentSizing;
 import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.image.ImageSaver;
 import io.stave.engine.image.TableWriter;
 import io.stave.engine.io.StoreDirectory;
@@ -106,6 +107,7 @@ public final class StoreComponents {
     final KeydirHandle keydirHandle;
     final Reclaimer reclaimer;
     final DiskSpace space;
+    final ZstdLibrary.Lender zstdLender;
     final ActiveLog log;
     final Sealer sealer;
     private final MergeController controller;
@@ -145,6 +147,7 @@ public final class StoreComponents {
         SegmentSizing sizing =
                 new SegmentSizing(segments, options.mergePolicy(), options.segmentLength(), reserve.volumeBytes());
         this.space = new DiskSpace(directory, segments, sizing, reserve, this::onDiskFull, events);
+        this.zstdLender = space::lendLibraryShare;
         this.manifestEditor = new ManifestEditor(
                 directory,
                 errorHandler,
@@ -223,9 +226,8 @@ public final class StoreComponents {
                 load::await,
                 imageSaver,
                 errorHandler);
-        CompressionPolicy compression = new CompressionPolicy(options, directory, segments);
-        MergeInputs inputs =
-                new MergeInputs(segments, sizing, space, reclaimer, manifestEditor.retention(), compression);
+        CompressionPolicy compression = new CompressionPolicy(options, writing);
+        MergeInputs inputs = new MergeInputs(writing, reclaimer, compression);
         this.merger = new Merger(
                 writing,
                 keydirUpdater,

@@ -10,6 +10,7 @@ import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.disk.Reserve;
 import io.stave.engine.format.compression.Dictionary;
+import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.recovery.Recovery;
@@ -104,7 +105,7 @@ public final class StoreOpener {
     /** Starts background work. */
     private static void start(StoreComponents components, Recovery.Recovered recovered, Options options) {
         components.space.refill();
-        components.space.offerRoomForZstd();
+        ZstdLibrary.addLender(components.zstdLender);
         components.sealer.cleanUpAfterOpen(recovered.left(), recovered.withoutHint());
         components.load.start(new LoadCompletion(components, recovered));
         boolean deferred = components.load.isDeferred();

@@ -62,7 +62,7 @@ record DiskShares(long merge, long deletes, long hints, long hintInFlight, long 
         }
         long merge = copies + copies / HINT_SHARE + mergeOverhead(segments, volume) + slack(volume);
         return new DiskShares(
-                Math.max(0, Math.min(merge, maxBytes - deletes) - round.lent()) + round.pendingBytes(),
+                Math.max(0, Math.min(merge, maxBytes - deletes) - round.lent()) + round.pendingBytes,
                 deletes,
                 hints,
                 hintInFlight,

@@ -6,7 +6,6 @@ import io.stave.StoreFullException;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.disk.MergeSpace.Reservation;
-import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
@@ -61,7 +60,6 @@ public final class DiskSpace {
     private final EventDispatcher events;
     private final StoreLog logger;
     private final MergeSpace round;
-    private final ZstdLibrary.Lender lender = this::lendToZstd;
 
     /** Deletes files that only save time, and returns whether there were any. */
     private volatile BooleanSupplier evictCache = () -> false;
@@ -113,11 +111,6 @@ public final class DiskSpace {
 
     private DiskShares shares() {
         return DiskShares.of(segments, sizing, file.volumeBytes(), round, hintInFlight);
-    }
-
-    /** The size of the volume. Thread-safe. */
-    public long volumeBytes() {
-        return file.volumeBytes();
     }
 
     /** The space accounting of the running merge round. */
@@ -285,10 +278,28 @@ public final class DiskSpace {
         }
     }
 
-    /** The bytes available for a merge's output, after allowing for its hint and the MANIFEST. */
-    public long roomForCopies() throws IOException {
-        long room = Math.max(0, available() - DiskShares.mergeOverhead(segments, file.volumeBytes()));
-        return room - room / (DiskShares.HINT_SHARE + 1);
+    /**
+     * One reading of the free space, from which merges are planned.
+     *
+     * @param pressure the disk pressure, provided that a merge can relieve it. It cannot while the inputs of earlier
+     *     rounds are still in use: its output would take space, and theirs has not been freed yet.
+     * @param forCopies the bytes available for output, after allowing for its hint and the MANIFEST
+     * @param spare the bytes available to puts
+     * @param volume the size of the volume
+     */
+    public record MergeRoom(Level pressure, long forCopies, long spare, long volume) {}
+
+    public MergeRoom mergeRoom() throws IOException {
+        boolean relievable = segments.all().size() == segments.list().size();
+        DiskShares shares = shares();
+        long all = file.all();
+        long forRoot = rootReservedBytes();
+        long room = Math.max(0, all + forRoot - DiskShares.mergeOverhead(segments, file.volumeBytes()));
+        return new MergeRoom(
+                relievable ? pressure(shares, all, forRoot) : Level.AMPLE,
+                room - room / (DiskShares.HINT_SHARE + 1),
+                Math.max(0, all - shares.floorForPuts()),
+                file.volumeBytes());
     }
 
     /** Writes a file. */
@@ -343,7 +354,7 @@ public final class DiskSpace {
         long all = available() - bytes - bytesToCopy;
         boolean fits = all >= shares.floorForPuts()
                 || (all >= DiskShares.mergeOverhead(segments, file.volumeBytes())
-                        && all + round.bytesToFree() >= shares.merge() + round.lent());
+                        && all + round.bytesToFree >= shares.merge() + round.lent());
         checkHint(id, fits, "merges");
         Reservation reserved = reserveOutput(bytes + bytesToCopy);
         reserved.release(bytesToCopy);
@@ -358,10 +369,10 @@ public final class DiskSpace {
         DiskShares shares = shares();
         long spare = file.all() - shares.floorForPuts();
         long growth = outputBytes - inputBytes;
-        long hints = round.bytesToFree() - inputBytes; // those of the outputs are about as long
+        long hints = round.bytesToFree - inputBytes; // those of the outputs are about as long
         // The merge share counts the inputs' hints as space to be freed, and grows with the store.
         long uncounted = Math.min(growth, hints) + 2 * growth / SegmentSizing.SHARES;
-        return spare + rootReservedBytes() + shares.merge() >= round.pendingBytes() + hints
+        return spare + rootReservedBytes() + shares.merge() >= round.pendingBytes + hints
                 && (growth <= 0 || spare + shares.margin() / 2 >= uncounted);
     }
 
@@ -393,18 +404,12 @@ public final class DiskSpace {
         }
     }
 
-    /** If zstd-jni could not be unpacked, lets a read use its share of the reserve, until {@link #close}. */
-    public void offerRoomForZstd() {
-        if (ZstdLibrary.deferred()) {
-            ZstdLibrary.addLender(lender);
-        }
-    }
-
-    private @Nullable Path lendToZstd() {
+    /** Frees the reserve's share for a native library. Returns the directory if it now has room for {@code bytes}. */
+    public @Nullable Path lendLibraryShare(long bytes) {
         DiskShares shares = shares();
         long spare = Math.min(shares.library(), file.bytes() - shares.merge() - shares.deletes());
         boolean freed = spare > 0 && file.shrink(spare);
-        return freed || roomForOptionalFile(ZstdLibrary.UNPACKED_BYTES) ? directory.path() : null;
+        return freed || roomForOptionalFile(bytes) ? directory.path() : null;
     }
 
     /** Deletes the reserve file, and returns whether that freed any space. */
@@ -449,7 +454,6 @@ public final class DiskSpace {
 
     /** Closes the reserve file without deleting it. */
     public void close() {
-        ZstdLibrary.removeLender(lender);
         file.close();
     }
 }

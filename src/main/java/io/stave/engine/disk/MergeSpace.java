@@ -34,13 +34,13 @@ public final class MergeSpace {
     private final Map<Long, Long> inputs = new HashMap<>();
 
     /** The sum over all inputs. */
-    private volatile long bytesToFree;
+    volatile long bytesToFree;
 
     /** Bytes of output, including writes in progress. */
     private volatile long written;
 
     /** The part of {@link #written} that does not occupy disk space yet and must be kept free. */
-    private volatile long pendingBytes;
+    volatile long pendingBytes;
 
     MergeSpace(StoreDirectory directory) {
         this.directory = directory;
@@ -145,14 +145,6 @@ public final class MergeSpace {
         } finally {
             mutex.unlock();
         }
-    }
-
-    long bytesToFree() {
-        return bytesToFree;
-    }
-
-    long pendingBytes() {
-        return pendingBytes;
     }
 
     /**

@@ -11,6 +11,7 @@ import io.stave.engine.common.NanoClock;
 import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
+import io.stave.engine.disk.DiskSpace.MergeRoom;
 import io.stave.engine.disk.MergeController;
 import io.stave.engine.disk.MergeController.Priority;
 import io.stave.engine.log.WriteContext;
@@ -144,7 +145,8 @@ public final class BackgroundMerge {
         try {
             if (isDue()
                     || (policy.isAutomatic()
-                            && !inputs.forConversion(id -> null).isEmpty())) {
+                            && !inputs.forConversion(store.space().mergeRoom(), id -> null)
+                                    .isEmpty())) {
                 wake();
             }
         } catch (IOException e) {
@@ -155,7 +157,9 @@ public final class BackgroundMerge {
 
     /** Whether there is garbage to reclaim. The keydir must be loaded. Thread-safe. */
     boolean isDue() throws IOException {
-        return policy.isAutomatic() && !inputs.forGarbage(policy, id -> null).isEmpty();
+        return policy.isAutomatic()
+                && !inputs.forGarbage(policy, store.space().mergeRoom(), id -> null)
+                        .isEmpty();
     }
 
     /** Sets the observer and schedules a pass. */
@@ -288,19 +292,20 @@ public final class BackgroundMerge {
             return Worker.UNTIL_WOKEN;
         }
         wakeAfter = store.sizing().now() / WAKES_PER_SEGMENT;
-        long closedFor = untilAllowed();
-        if (closedFor > 0) {
+        MergeRoom room = store.space().mergeRoom();
+        long closedFor = untilWindowOpens();
+        if (closedFor > 0 && room.pressure() == Level.AMPLE) {
             merging = false;
             return closedFor;
         }
         merging = true;
-        controller.freeSpace(store.space().room().spareBytes(), store.space().volumeBytes());
+        controller.freeSpace(room.spare(), room.volume());
         controller.expectProgress(true);
-        MergePlan plan = choose();
+        MergePlan plan = choose(room);
         if (!plan.isEmpty() && withoutGain.containsAll(plan.segmentIds())) {
             // An earlier round was expected to reclaim space but did not, so exclude these segments for a while.
             plan.segmentIds().forEach(id -> exclude(id, "a recent merge of it gained nothing"));
-            plan = choose();
+            plan = choose(room);
         }
         unreadable = plan.excluded().stream()
                 .filter(exclusion -> exclusion.reason().equals(UNREADABLE))
@@ -311,13 +316,13 @@ public final class BackgroundMerge {
             withoutGain.clear();
             return catchingUp ? Worker.UNTIL_WOKEN : Math.min(untilNextExclusionEnds(), reportConversion());
         }
-        round(plan);
+        round(plan, room.pressure());
         return 0;
     }
 
     /** Reports whether conversion is stalled, and returns when to retry: nothing signals that space was freed. */
     private long reportConversion() {
-        IOException stall = unreadable.isEmpty() ? inputs.conversionStall() : null;
+        IOException stall = unreadable.isEmpty() ? inputs.compression().conversionStall() : null;
         report(Work.CONVERSION, stall);
         return stall == null ? Worker.UNTIL_WOKEN : MAX_BACKOFF_NANOS;
     }
@@ -330,9 +335,9 @@ public final class BackgroundMerge {
         }
     }
 
-    private void round(MergePlan plan) throws IOException {
+    private void round(MergePlan plan, Level pressure) {
         Priority routine = converting ? Priority.CONVERSION : Priority.BACKGROUND;
-        Priority paced = inputs.pressure() == Level.AMPLE ? routine : Priority.URGENT;
+        Priority paced = pressure == Level.AMPLE ? routine : Priority.URGENT;
         MergeCounters counters = merger.round(plan, catchingUp ? Priority.FOREGROUND : paced);
         if (!counters.inputs.isEmpty()) {
             withoutGain.clear();
@@ -345,15 +350,15 @@ public final class BackgroundMerge {
     }
 
     /** Plans a round. Reclaiming garbage takes precedence over compressing or decompressing. */
-    MergePlan choose() throws IOException {
+    MergePlan choose(MergeRoom room) throws IOException {
         long now = clock.nanos();
         LongFunction<@Nullable String> refused = id -> {
             TemporaryExclusion refusal = exclusions.get(id);
             return refusal == null || refusal.until - now <= 0 ? null : refusal.reason;
         };
-        MergePlan plan = inputs.forGarbage(policy, refused);
+        MergePlan plan = inputs.forGarbage(policy, room, refused);
         // No open should wait for a whole store to be compressed or decompressed.
-        MergePlan conversion = plan.isEmpty() && !catchingUp ? inputs.forConversion(refused) : plan;
+        MergePlan conversion = plan.isEmpty() && !catchingUp ? inputs.forConversion(room, refused) : plan;
         converting = plan.isEmpty() && !conversion.isEmpty();
         return converting ? conversion : plan;
     }
@@ -374,11 +379,15 @@ public final class BackgroundMerge {
                 .reduce(Worker.UNTIL_WOKEN, Math::min);
     }
 
-    /** Returns the nanoseconds until the merge window opens, or 0 if it is open or disk space is low. Thread-safe. */
-    long untilAllowed() throws IOException {
+    /** Whether merges may run: their window is open, or disk space is low. Thread-safe. */
+    boolean isAllowed() throws IOException {
+        return untilWindowOpens() == 0 || store.space().mergeRoom().pressure() != Level.AMPLE;
+    }
+
+    private long untilWindowOpens() {
         LocalTime from = policy.from();
         LocalTime until = policy.until();
-        if (from == null || until == null || inputs.pressure() != Level.AMPLE) {
+        if (from == null || until == null) {
             return 0;
         }
         return untilWindowOpens(from, until, LocalTime.ofInstant(wallClock.instant(), ZoneId.systemDefault()));

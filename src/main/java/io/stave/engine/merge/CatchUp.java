@@ -123,7 +123,7 @@ public final class CatchUp {
         return (earlierProcesses >= MIN_PROCESSES
                         && (newSegments >= MAX_SEGMENTS || spareBytes <= 0 || blobsReach(spareBytes, lastOldId)))
                 || store.space().pressure() != Level.AMPLE
-                || (backlog.awaitsWindow && merges.untilAllowed() == 0);
+                || (backlog.awaitsWindow && merges.isAllowed());
     }
 
     /** Whether the blobs created after a segment have this total length. Both take their ids from one counter. */
@@ -148,7 +148,7 @@ public final class CatchUp {
         merges.catchUp();
         sealer.awaitHints();
         image.catchUp();
-        return merges.untilAllowed() == 0;
+        return merges.isAllowed();
     }
 
     private long afterPass(boolean idle) {

@@ -1,16 +1,20 @@
 package io.stave.engine.merge;
 
 import io.stave.Compression;
+import io.stave.DiskRoom.Level;
 import io.stave.Options;
 import io.stave.engine.common.Worker;
+import io.stave.engine.disk.DiskSpace.MergeRoom;
 import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.compression.ZstdLibrary;
-import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.log.WriteContext;
 import io.stave.engine.merge.RoundEncoding.Growth;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -29,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether merges compress, which segments they must convert, and with which dictionary. Only merges compress,
- * so the write path and log recovery never see a compressed record.
+ * so the write path and log recovery never see a compressed record. While zstd-jni cannot be unpacked for lack of
+ * space, rounds copy verbatim.
  *
  * <p>Thread-safe, except for the methods that involve a {@link RoundEncoding}, which only the running merge calls.
  */
@@ -41,6 +46,7 @@ public final class CompressionPolicy {
     private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Options options;
+    private final WriteContext store;
     private final SegmentDictionaries dictionaries;
     private final LiveSegments segments;
     private final DictionaryChooser chooser = new DictionaryChooser();
@@ -48,10 +54,11 @@ public final class CompressionPolicy {
     /** Segments that a round could not combine with others, because each needs its own dictionary. */
     private final Set<Segment> standalone = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
-    public CompressionPolicy(Options options, StoreDirectory directory, LiveSegments segments) {
+    public CompressionPolicy(Options options, WriteContext store) {
         this.options = options;
-        this.dictionaries = new SegmentDictionaries(directory, segments);
-        this.segments = segments;
+        this.store = store;
+        this.segments = store.segments();
+        this.dictionaries = new SegmentDictionaries(store.directory(), segments);
     }
 
     /**
@@ -73,12 +80,12 @@ public final class CompressionPolicy {
         return options.compressionReady().getAsBoolean() ? Worker.UNTIL_WOKEN : RECHECK_NANOS;
     }
 
-    static boolean anyCompressed(List<Segment> segments) {
+    private static boolean anyCompressed(List<Segment> segments) {
         return segments.stream().anyMatch(Segment::isCompressed);
     }
 
     /** Whether a segment must be rewritten even if it has no garbage. Its copy never is, so conversion terminates. */
-    static boolean needsConversion(Segment segment, boolean compress) {
+    private static boolean needsConversion(Segment segment, boolean compress) {
         return compress ? !segment.isCompressed() && segment.liveBytes() > 0 : segment.isCompressed();
     }
 
@@ -102,7 +109,81 @@ public final class CompressionPolicy {
                 .collect(Collectors.toSet());
     }
 
-    RoundEncoding uncompressed(List<Segment> inputs) {
+    /** The segments that background merges have yet to compress or decompress. */
+    Stream<Segment> unconverted(boolean compress) {
+        return segments.list().stream()
+                .filter(segment -> segment.state() == Segment.State.SEALED && !segment.damaged())
+                .filter(segment -> needsConversion(segment, compress));
+    }
+
+    /** The bytes that a background round may write to convert segments, or -1 if it cannot convert any. */
+    long roomToConvert(boolean compress, MergeRoom room) throws IOException {
+        if (lacksZstd(compress) || (!compress && room.pressure() != Level.AMPLE)) {
+            return -1;
+        }
+        return (compress ? room.forCopies() : Math.min(room.forCopies(), room.spare())) / 2;
+    }
+
+    /** Returns why conversion is stalled, or null if it is not. Valid only if there is no round to run. */
+    @Nullable
+    NoSpaceException conversionStall() {
+        boolean compress = compresses();
+        if (compress && !ZstdLibrary.deferred()) {
+            return null;
+        }
+        String reason = ZstdLibrary.deferred() ? "no room to unpack zstd-jni" : "no room to decompress it";
+        return unconverted(compress)
+                .findFirst()
+                .map(segment -> new NoSpaceException(segment.name(), reason))
+                .orElse(null);
+    }
+
+    /** Throws if a round would copy this segment verbatim, however much garbage has been reclaimed. */
+    void checkRecodable(Segment input) throws IOException {
+        if (lacksZstd(compresses())) {
+            throw new NoSpaceException(input.name(), "zstd-jni cannot be unpacked to recode it");
+        }
+    }
+
+    /** Whether zstd-jni is needed and not loaded. Retries the load unless space is low. */
+    private boolean lacksZstd(boolean compress) throws IOException {
+        return ZstdLibrary.deferred()
+                && (compress || anyCompressed(segments.list()))
+                && (store.space().pressure() != Level.AMPLE || !ZstdLibrary.retry());
+    }
+
+    /**
+     * Returns the encoding of a round. It is verbatim without zstd-jni. So is a background round that has no room to
+     * decompress its inputs, or no memory for training, so that it can still reclaim garbage.
+     *
+     * @param remaining the unmerged inputs of a manual merge, which uses only clean dictionaries; null in the
+     *     background
+     * @param ensureOpen throws if the merge is cancelled
+     */
+    RoundEncoding encodingFor(List<Segment> inputs, @Nullable List<Segment> remaining, Runnable ensureOpen)
+            throws IOException {
+        boolean compress = compresses();
+        if (lacksZstd(compress)) {
+            return verbatim(inputs);
+        }
+        if (compress) {
+            try {
+                return compressed(inputs, remaining, ensureOpen);
+            } catch (UncheckedIOException e) {
+                if (remaining != null) {
+                    throw new IOException(e.getMessage(), e);
+                }
+                return verbatim(inputs);
+            }
+        }
+        if (remaining == null && anyCompressed(inputs)) {
+            long bytes = inputs.stream()
+                    .mapToLong(input -> bytesToCopy(input, false))
+                    .sum();
+            if (bytes > roomToConvert(false, store.space().mergeRoom())) {
+                return verbatim(inputs);
+            }
+        }
         RoundEncoding round = new RoundEncoding(anyCompressed(inputs) ? Growth.ALLOWED : Growth.IMPOSSIBLE);
         round.add(inputs, null, null);
         return round;
@@ -111,22 +192,15 @@ public final class CompressionPolicy {
     /** Keeps each input's dictionary, so that no record grows. Uncompressed inputs get at most the empty one. */
     RoundEncoding verbatim(List<Segment> inputs) throws UnmergeableSegmentException {
         Dictionary fallback = compresses() && !ZstdLibrary.deferred() ? Dictionary.EMPTY : null;
-        RoundEncoding round = new RoundEncoding(Growth.IMPOSSIBLE);
+        RoundEncoding round = new RoundEncoding(Growth.VERBATIM);
         for (Segment input : inputs) {
             round.add(List.of(input), input.isCompressed() ? dictionaries.of(input) : fallback, null);
         }
         return round;
     }
 
-    /**
-     * Chooses the dictionaries for a round.
-     *
-     * @param remaining the unmerged inputs of a manual merge, which uses only clean dictionaries; null in the
-     *     background
-     * @param ensureOpen throws if the merge is cancelled
-     */
-    RoundEncoding compressed(
-            WriteContext store, List<Segment> inputs, @Nullable List<Segment> remaining, Runnable ensureOpen)
+    /** Chooses the dictionaries for a round. */
+    private RoundEncoding compressed(List<Segment> inputs, @Nullable List<Segment> remaining, Runnable ensureOpen)
             throws UnmergeableSegmentException {
         RoundEncoding round = new RoundEncoding(remaining == null ? Growth.FORBIDDEN : Growth.ALLOWED);
         Predicate<Dictionary> usable = remaining == null ? any -> true : dictionaries.clean(remaining)::contains;

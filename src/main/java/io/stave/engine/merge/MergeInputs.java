@@ -4,10 +4,9 @@ import io.stave.DiskRoom.Level;
 import io.stave.MergePlan;
 import io.stave.MergePolicy;
 import io.stave.engine.disk.DiskSpace;
+import io.stave.engine.disk.DiskSpace.MergeRoom;
 import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.disk.SegmentSizing;
-import io.stave.engine.format.compression.ZstdLibrary;
-import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.log.WriteContext;
 import io.stave.engine.merge.MergePicker.Candidate;
 import io.stave.engine.merge.MergePicker.Tombstones;
@@ -16,7 +15,6 @@ import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -26,7 +24,6 @@ import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Feeds the current segment statistics to {@link MergePicker}, and splits manual merges into rounds. */
@@ -39,25 +36,19 @@ public final class MergeInputs {
     private final ChangeRetention retention;
     private final CompressionPolicy compression;
 
-    public MergeInputs(
-            LiveSegments segments,
-            SegmentSizing sizing,
-            DiskSpace space,
-            Reclaimer reclaimer,
-            ChangeRetention retention,
-            CompressionPolicy compression) {
-        this.segments = segments;
-        this.sizing = sizing;
-        this.space = space;
+    public MergeInputs(WriteContext store, Reclaimer reclaimer, CompressionPolicy compression) {
+        this.segments = store.segments();
+        this.sizing = store.sizing();
+        this.space = store.space();
         this.reclaimer = reclaimer;
-        this.retention = retention;
+        this.retention = store.manifestEditor().retention();
         this.compression = compression;
     }
 
     /** Plans a manual merge of the chosen segments, or of all if {@code chosen} is null. */
     MergePlan planManual(@Nullable Collection<Long> chosen) {
         boolean compress = compression.compresses();
-        List<Candidate> candidates = candidates(id -> null);
+        List<Candidate> candidates = candidates(retainAfter(), id -> null);
         List<Segment> withGain = of(MergePicker.manual(candidates, chosen, Set.of()));
         MergePlan plan = MergePicker.manual(candidates, chosen, compression.toRewrite(withGain));
         long growth = compress
@@ -73,28 +64,25 @@ public final class MergeInputs {
      *
      * @param refused returns why a segment is currently excluded, or null
      */
-    MergePlan forGarbage(MergePolicy policy, LongFunction<@Nullable String> refused) throws IOException {
+    MergePlan forGarbage(MergePolicy policy, MergeRoom room, LongFunction<@Nullable String> refused) {
         return MergePicker.background(
-                candidates(refused),
+                candidates(retainAfter(room.pressure()), refused),
                 new MergePicker.Parameters(
-                        policy, sizing.minGarbage(), sizing.now(), space.roomForCopies(), pressure()));
+                        policy, sizing.minGarbage(), sizing.now(), room.forCopies(), room.pressure()));
     }
 
     /** Plans a background round that compresses or decompresses about one segment, within half of the free space. */
-    MergePlan forConversion(LongFunction<@Nullable String> refused) throws IOException {
+    MergePlan forConversion(MergeRoom room, LongFunction<@Nullable String> refused) throws IOException {
         boolean compress = compression.compresses();
-        List<Segment> waiting = unconverted(compress)
+        List<Segment> waiting = compression
+                .unconverted(compress)
                 .filter(segment -> refused.apply(segment.id()) == null)
                 .toList();
-        List<Segment> round = List.of();
-        if (!waiting.isEmpty() && !lacksZstd() && (compress || pressure() == Level.AMPLE)) {
-            long room = compress ? space.roomForCopies() / 2 : roomToDecompress();
-            ToLongFunction<Segment> cost = input -> CompressionPolicy.bytesToCopy(input, compress);
-            waiting = waiting.stream()
-                    .filter(one -> cost.applyAsLong(one) <= room)
-                    .toList();
-            round = firstWithin(waiting, cost, Math.min(room, sizing.now()));
-        }
+        long budget = waiting.isEmpty() ? 0 : compression.roomToConvert(compress, room);
+        ToLongFunction<Segment> cost = input -> CompressionPolicy.bytesToCopy(input, compress);
+        List<Segment> fitting =
+                waiting.stream().filter(one -> cost.applyAsLong(one) <= budget).toList();
+        List<Segment> round = firstWithin(fitting, cost, Math.min(budget, sizing.now()));
         return new MergePlan(
                 round.stream().map(Segment::stats).toList(),
                 round.stream().mapToLong(MergeSpace::maxBytesToCopy).sum(),
@@ -102,71 +90,8 @@ public final class MergeInputs {
                 List.of());
     }
 
-    private Stream<Segment> unconverted(boolean compress) {
-        return segments.list().stream()
-                .filter(segment -> segment.state() == Segment.State.SEALED && !segment.damaged())
-                .filter(segment -> CompressionPolicy.needsConversion(segment, compress));
-    }
-
-    /** Returns why conversion is stalled, or null if it is not. Valid only if there is no round to run. */
-    @Nullable
-    NoSpaceException conversionStall() {
-        boolean compress = compression.compresses();
-        if (compress && !ZstdLibrary.deferred()) {
-            return null;
-        }
-        String reason = ZstdLibrary.deferred() ? "no room to unpack zstd-jni" : "no room to decompress it";
-        return unconverted(compress)
-                .findFirst()
-                .map(segment -> new NoSpaceException(segment.name(), reason))
-                .orElse(null);
-    }
-
-    /** Whether merges must copy verbatim because zstd-jni is not loaded. Retries the load unless space is low. */
-    boolean lacksZstd() throws IOException {
-        return ZstdLibrary.deferred()
-                && (compression.compresses() || CompressionPolicy.anyCompressed(segments.list()))
-                && (space.pressure() != Level.AMPLE || !ZstdLibrary.retry());
-    }
-
-    private long roomToDecompress() throws IOException {
-        return Math.min(space.roomForCopies(), space.room().spareBytes()) / 2;
-    }
-
     CompressionPolicy compression() {
         return compression;
-    }
-
-    /**
-     * Returns the encoding for a round; see {@link CompressionPolicy#compressed}. A background round that has no room
-     * to decompress its inputs, or no memory for training, copies them verbatim, so that it can still reclaim garbage.
-     */
-    RoundEncoding encodingFor(
-            WriteContext store, List<Segment> round, @Nullable List<Segment> remaining, Runnable ensureOpen)
-            throws IOException {
-        boolean background = remaining == null;
-        if (compression.compresses()) {
-            if (ZstdLibrary.deferred()) { // the setting became ready after the caller checked
-                return compression.verbatim(round);
-            }
-            try {
-                return compression.compressed(store, round, remaining, ensureOpen);
-            } catch (UncheckedIOException e) {
-                if (!background) {
-                    throw new IOException(e.getMessage(), e);
-                }
-                return compression.verbatim(round);
-            }
-        }
-        if (background && CompressionPolicy.anyCompressed(round)) {
-            long bytes = round.stream()
-                    .mapToLong(input -> CompressionPolicy.bytesToCopy(input, false))
-                    .sum();
-            if (pressure() != Level.AMPLE || bytes > roomToDecompress()) {
-                return compression.verbatim(round);
-            }
-        }
-        return compression.uncompressed(round);
     }
 
     /** Returns a new list of those of these segments that a manual merge still has to rewrite. */
@@ -175,16 +100,7 @@ public final class MergeInputs {
                 compression.toRewrite(List.of()).stream().filter(ids::contains).collect(Collectors.toSet()));
     }
 
-    /**
-     * Returns the disk pressure, provided that a merge can relieve it. It cannot while the inputs of earlier rounds are
-     * still in use: its output would take space, and theirs has not been freed yet.
-     */
-    Level pressure() throws IOException {
-        return segments.all().size() == segments.list().size() ? space.pressure() : Level.AMPLE;
-    }
-
-    private List<Candidate> candidates(LongFunction<@Nullable String> refused) {
-        long retainAfter = retainAfter();
+    private List<Candidate> candidates(long retainAfter, LongFunction<@Nullable String> refused) {
         return segments.list().stream()
                 .map(segment -> new Candidate(
                         segment.stats(),
@@ -210,18 +126,18 @@ public final class MergeInputs {
      * full.
      */
     long retainAfter() {
+        try {
+            return retainAfter(space.mergeRoom().pressure());
+        } catch (IOException e) {
+            return retainAfter(Level.AMPLE); // unknown; the operation that needs the space will find out
+        }
+    }
+
+    private long retainAfter(Level pressure) {
         long newest =
                 segments.list().stream().mapToLong(Segment::maxSequence).max().orElse(0);
         long behind = retention.retainAfter(newest);
-        return behind < newest && diskIsLow() ? Long.MAX_VALUE : behind;
-    }
-
-    private boolean diskIsLow() {
-        try {
-            return pressure() != Level.AMPLE;
-        } catch (IOException e) {
-            return false; // unknown; the operation that needs the space will find out
-        }
+        return behind < newest && pressure != Level.AMPLE ? Long.MAX_VALUE : behind;
     }
 
     /** Returns a new list of the plan's inputs that still exist and are sealed, oldest first. */
@@ -243,11 +159,11 @@ public final class MergeInputs {
     List<Segment> nextRound(List<Segment> inputs) throws IOException {
         boolean compress = compression.compresses();
         ToLongFunction<Segment> cost = input -> CompressionPolicy.bytesToCopy(input, compress);
-        long budget = space.roomForCopies() / 2;
+        long budget = space.mergeRoom().forCopies() / 2;
         if (cost.applyAsLong(inputs.get(0)) > budget) {
             // Wait for the inputs of earlier rounds to be deleted, then take the cheapest first.
             reclaimer.await();
-            budget = space.roomForCopies() / 2;
+            budget = space.mergeRoom().forCopies() / 2;
             inputs.sort(Comparator.comparingLong(cost));
         }
         return firstWithin(inputs, cost, budget);

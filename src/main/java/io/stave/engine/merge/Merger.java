@@ -197,8 +197,8 @@ public final class Merger {
         List<Segment> remainder = inputs.toRewrite(merged.notRecoded);
         merged.notRecoded.clear();
         reclaimer.await();
-        if (!remainder.isEmpty() && inputs.lacksZstd()) {
-            throw new NoSpaceException(remainder.get(0).name(), "zstd-jni cannot be unpacked to recode it");
+        if (!remainder.isEmpty()) {
+            inputs.compression().checkRecodable(remainder.get(0));
         }
         runAll(remainder, merged);
         if (!merged.notRecoded.isEmpty()) {
@@ -258,31 +258,31 @@ public final class Merger {
 
     /**
      * Merges these inputs. The round restarts without an input that is damaged or unreadable, and as a verbatim copy if
-     * it exceeds its {@link OutputBudget}. Without zstd-jni it is verbatim from the start.
+     * it exceeds its {@link OutputBudget}.
      *
      * @param remaining the unmerged inputs of a manual merge, or null in the background
      */
     private void run(List<Segment> planned, @Nullable List<Segment> remaining, MergeCounters merged, Priority priority)
             throws IOException {
         List<Segment> selected = new ArrayList<>(planned);
-        boolean verbatim = inputs.lacksZstd();
+        boolean exceeded = false;
         while (!selected.isEmpty()) {
             ensureOpen();
             try (MergeController.Round pace = controller.begin(selected, priority, this::awaited)) {
-                RoundEncoding encoding = verbatim
+                RoundEncoding encoding = exceeded
                         ? inputs.compression().verbatim(selected)
-                        : inputs.encodingFor(store, selected, remaining, this::ensureOpen);
+                        : inputs.compression().encodingFor(selected, remaining, this::ensureOpen);
                 List<Segment> before = List.copyOf(selected);
                 selected.removeAll(inputs.compression().markStandalone(encoding));
                 List<Segment> copies = selected.isEmpty() ? List.of() : attempt(selected, encoding, merged, pace);
-                if (verbatim) {
+                if (encoding.growth() == RoundEncoding.Growth.VERBATIM) {
                     Stream.concat(before.stream(), copies.stream()).forEach(kept -> merged.notRecoded.add(kept.id()));
                 }
                 return;
             } catch (UnmergeableSegmentException e) {
                 exclude(e, selected, merged);
             } catch (OutputBudget.ExceededException e) {
-                verbatim = true;
+                exceeded = true;
             } catch (NoSpaceException | StoreFullException e) {
                 if (!space.release()) {
                     throw e;

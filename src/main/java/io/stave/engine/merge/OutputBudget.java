@@ -44,7 +44,7 @@ final class OutputBudget {
         written += bytes;
         boolean fits = written <= verbatimBytes
                 || switch (growth) {
-                    case IMPOSSIBLE -> true;
+                    case VERBATIM, IMPOSSIBLE -> true;
                     case FORBIDDEN -> false;
                     case ALLOWED -> space.roomToExpand(inputBytes, written);
                 };

@@ -17,7 +17,9 @@ final class RoundEncoding {
 
     /** What a round may write beyond a verbatim copy of its surviving records; see {@link OutputBudget}. */
     enum Growth {
-        /** The round copies verbatim or only shortens records, so nothing is checked. */
+        /** The round cannot recode its inputs for now, and keeps their dictionaries, so nothing is checked. */
+        VERBATIM,
+        /** Neither the inputs nor the outputs are compressed, so nothing is checked. */
         IMPOSSIBLE,
         /** The round recodes only to save space. */
         FORBIDDEN,

@@ -265,8 +265,8 @@ class DiskSpaceTest {
         space.admit(1, 0, true);
         assertThrows(StoreFullException.class, () -> space.admit(1, 0, false));
         directory.usable(merge(250_000, 1));
-        assertTrue(space.roomForCopies() >= 250_000);
-        assertTrue(space.roomForCopies() < 300_000);
+        assertTrue(space.mergeRoom().forCopies() >= 250_000);
+        assertTrue(space.mergeRoom().forCopies() < 300_000);
     }
 
     @Test

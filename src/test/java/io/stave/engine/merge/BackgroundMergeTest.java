@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.DiskRoom.Level;
 import io.stave.Durability;
 import io.stave.MergePlan;
 import io.stave.MergePolicy;
@@ -15,6 +16,7 @@ import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.common.Worker;
+import io.stave.engine.disk.DiskSpace.MergeRoom;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.SimulatedDirectory;
@@ -416,7 +418,7 @@ class BackgroundMergeTest {
     @Test
     void mergePlanExplainsWhySegmentsAreExcluded() throws IOException {
         try (Stave store = halfDead(directory)) {
-            MergePlan plan = merge(store).choose();
+            MergePlan plan = merge(store).choose(new MergeRoom(Level.AMPLE, 1L << 40, 1L << 40, 1L << 40));
             Set<Long> ids = new HashSet<>(plan.segmentIds());
             plan.excluded().forEach(exclusion -> ids.add(exclusion.segmentId()));
             assertEquals(store.stats().segments().size(), ids.size());

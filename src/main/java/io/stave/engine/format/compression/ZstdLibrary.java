@@ -53,13 +53,16 @@ public final class ZstdLibrary {
 
     /** Provides disk space when a read needs the deferred library. */
     public interface Lender {
-        /** Returns a directory whose volume now has room, or null if no space can be spared. */
+        /** Returns a directory whose volume now has room for {@code bytes}, or null if no space can be spared. */
         @Nullable
-        Path lend();
+        Path lend(long bytes);
     }
 
+    /** Registers a lender if loading is deferred. */
     public static void addLender(Lender lender) {
-        LENDERS.add(lender);
+        if (deferred()) {
+            LENDERS.add(lender);
+        }
     }
 
     public static void removeLender(Lender lender) {
@@ -167,7 +170,7 @@ public final class ZstdLibrary {
 
     private static boolean borrowSpace() {
         for (Lender lender = LENDERS.poll(); lender != null; lender = LENDERS.poll()) {
-            Path directory = lender.lend();
+            Path directory = lender.lend(UNPACKED_BYTES);
             if (directory != null && (tryLoad(temporaryDirectory()) || tryUnpackInto(directory))) {
                 return true;
             }
