@@ -1,5 +1,6 @@
 package io.stave.engine;
 
+import io.stave.engine.lock.Interrupts;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -115,9 +116,7 @@ final class RetryLocks implements AutoCloseable {
                 }
             }
         } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
+            Interrupts.restore(interrupted);
         }
     }
 }

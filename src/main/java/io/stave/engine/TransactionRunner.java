@@ -7,7 +7,7 @@ import io.stave.Transaction;
 import io.stave.TransactionConflictException;
 import io.stave.WriteOptions;
 import io.stave.engine.common.ExpiryClock;
-import io.stave.engine.common.Pause;
+import io.stave.engine.lock.Interrupts;
 import io.stave.engine.transaction.RangeClaims;
 import io.stave.engine.transaction.TransactionAttempt;
 import io.stave.engine.write.DirectWriteGuard;
@@ -144,7 +144,7 @@ public final class TransactionRunner {
      */
     private static void backOff(int conflicts) {
         if (conflicts % ATTEMPTS_PER_PAUSE == 0) {
-            Pause.uninterruptibly(ThreadLocalRandom.current().nextLong(MAX_PAUSE_NANOS));
+            Interrupts.sleepThrough(ThreadLocalRandom.current().nextLong(MAX_PAUSE_NANOS));
         }
     }
 

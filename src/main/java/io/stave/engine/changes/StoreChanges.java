@@ -7,6 +7,7 @@ import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.format.manifest.History;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.keydir.KeyHash;
+import io.stave.engine.lock.Interrupts;
 import io.stave.engine.read.BlobFiles;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.spi.WriterHistory;
@@ -151,9 +152,7 @@ public final class StoreChanges implements Changes, WriterHistory {
                 interrupted = true;
             }
         } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
+            Interrupts.restore(interrupted);
         }
     }
 

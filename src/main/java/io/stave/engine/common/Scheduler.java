@@ -1,5 +1,6 @@
 package io.stave.engine.common;
 
+import io.stave.engine.lock.Interrupts;
 import io.stave.engine.lock.Mutex;
 import java.security.PrivilegedAction;
 import java.util.Collections;
@@ -175,7 +176,7 @@ public final class Scheduler {
         for (Thread thread : List.copyOf(ending.threads)) {
             // Thread.join waits in a monitor, which would pin a virtual thread.
             while (thread != Thread.currentThread() && thread.isAlive() && now() < deadline) {
-                Pause.uninterruptibly(EXIT_POLL_NANOS);
+                Interrupts.sleepThrough(EXIT_POLL_NANOS);
             }
         }
     }

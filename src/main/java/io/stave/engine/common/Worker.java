@@ -1,5 +1,6 @@
 package io.stave.engine.common;
 
+import io.stave.engine.lock.Interrupts;
 import io.stave.engine.lock.Mutex;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -192,9 +193,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
         if (unregister) {
             scheduler.unregister(this);
         }
-        if (interrupted) {
-            current.interrupt();
-        }
+        Interrupts.restore(interrupted);
     }
 
     /** Runs the task, or else the duty. Returns the delay until the next step. */

@@ -2,6 +2,7 @@ package io.stave.engine.disk;
 
 import io.stave.MergePolicy;
 import io.stave.engine.common.NanoClock;
+import io.stave.engine.lock.Interrupts;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import java.util.List;
@@ -194,9 +195,7 @@ public final class MergeController {
         }
         lastWaitNanos = waited;
         totalWaitNanos += waited;
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        Interrupts.restore(interrupted);
     }
 
     /** Records that writers have waited for an fsync. Write leader only. */

@@ -1,10 +1,10 @@
 package io.stave.engine.io;
 
+import io.stave.engine.lock.Interrupts;
 import java.io.IOException;
 import java.io.Serial;
 import java.nio.file.FileSystemException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * Windows refused to replace, delete or truncate a file because it is open or mapped elsewhere. The operation had no
@@ -45,24 +45,16 @@ public final class FileInUseException extends FileSystemException {
      */
     public static void retry(Attempt attempt) throws IOException {
         long start = System.nanoTime();
-        boolean interrupted = false;
-        try {
-            for (long pause = MIN_PAUSE_NANOS; ; pause = Math.min(2 * pause, MAX_PAUSE_NANOS)) {
-                try {
-                    attempt.run();
-                    return;
-                } catch (FileInUseException e) {
-                    if (System.nanoTime() - start >= TIMEOUT_NANOS) {
-                        throw e;
-                    }
+        for (long pause = MIN_PAUSE_NANOS; ; pause = Math.min(2 * pause, MAX_PAUSE_NANOS)) {
+            try {
+                attempt.run();
+                return;
+            } catch (FileInUseException e) {
+                if (System.nanoTime() - start >= TIMEOUT_NANOS) {
+                    throw e;
                 }
-                interrupted |= Thread.interrupted();
-                LockSupport.parkNanos(pause);
             }
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
+            Interrupts.sleepThrough(pause);
         }
     }
 }

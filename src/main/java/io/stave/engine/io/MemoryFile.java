@@ -1,6 +1,7 @@
 package io.stave.engine.io;
 
 import io.stave.engine.io.MemorySlab.Layout;
+import io.stave.engine.lock.Interrupts;
 import io.stave.engine.lock.Mutex;
 import java.io.Closeable;
 import java.io.IOException;
@@ -96,22 +97,13 @@ final class MemoryFile implements Closeable {
                     "allocation must be 1 to " + StoreDirectory.MAX_MAPPING + " bytes, not " + bytes);
         }
         int length = (int) bytes;
-        boolean interrupted = Thread.interrupted();
         try {
-            while (true) {
-                try {
-                    Mapping reused = tryReuse(length);
-                    return reused == null ? map(length) : reused;
-                } catch (ClosedByInterruptException e) {
-                    interrupted |= Thread.interrupted();
-                }
-            }
+            return Interrupts.deferDuring(() -> {
+                Mapping reused = tryReuse(length);
+                return reused == null ? map(length) : reused;
+            });
         } catch (IOException e) {
             throw new UncheckedIOException("cannot allocate " + bytes + " bytes of off-heap memory", e);
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
         }
     }
 

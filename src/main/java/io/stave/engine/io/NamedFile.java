@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import io.stave.engine.lock.Interrupts;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.channels.ClosedByInterruptException;
@@ -103,20 +104,7 @@ final class NamedFile {
      * afterwards (I13).
      */
     Mapping map(MapMode mode, long position, long length) throws IOException {
-        boolean interrupted = Thread.interrupted();
-        try {
-            while (true) {
-                try {
-                    return mapOnce(mode, position, length);
-                } catch (ClosedByInterruptException e) {
-                    interrupted |= Thread.interrupted();
-                }
-            }
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
-        }
+        return Interrupts.deferDuring(() -> mapOnce(mode, position, length));
     }
 
     private Mapping mapOnce(MapMode mode, long position, long length) throws IOException {

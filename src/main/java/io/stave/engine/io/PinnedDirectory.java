@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import io.stave.engine.lock.Interrupts;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -50,14 +51,7 @@ final class PinnedDirectory implements Closeable {
 
     /** Pins the directory, for a writer. Defers a pending interrupt, which would close the channel (I13). */
     static PinnedDirectory hold(Path path) throws IOException {
-        boolean interrupted = Thread.interrupted();
-        try {
-            return open(path);
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
-        }
+        return Interrupts.deferDuring(() -> open(path));
     }
 
     private static PinnedDirectory open(Path path) throws IOException {

@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import io.stave.engine.lock.Interrupts;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -143,9 +144,7 @@ final class PositionalChannel implements Closeable {
             }
             throw new IOException(path + ": " + e.getCause(), e.getCause());
         } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
+            Interrupts.restore(interrupted);
         }
     }
 

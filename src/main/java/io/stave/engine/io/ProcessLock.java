@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import io.stave.engine.lock.Interrupts;
 import io.stave.engine.lock.Mutex;
 import java.io.Closeable;
 import java.io.IOException;
@@ -20,7 +21,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -257,27 +257,19 @@ final class ProcessLock implements Closeable {
     /** An interrupt must not shorten the retry period, during which other processes may be probing the lock (I13). */
     private boolean reacquire() throws IOException {
         Regions held = Objects.requireNonNull(regions);
-        boolean interrupted = false;
-        try {
-            for (int i = 0; i < ATTEMPTS; i++) {
-                try {
-                    Regions again = held.reacquire(channel);
-                    if (again != null) {
-                        regions = again;
-                        return true;
-                    }
-                } catch (OverlappingFileLockException e) {
-                    // Another copy of this library is probing the lock.
+        for (int i = 0; i < ATTEMPTS; i++) {
+            try {
+                Regions again = held.reacquire(channel);
+                if (again != null) {
+                    regions = again;
+                    return true;
                 }
-                LockSupport.parkNanos(PAUSE_NANOS);
-                interrupted |= Thread.interrupted();
+            } catch (OverlappingFileLockException e) {
+                // Another copy of this library is probing the lock.
             }
-            return false;
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
+            Interrupts.sleepThrough(PAUSE_NANOS);
         }
+        return false;
     }
 
     /** Locks a new file after the old one was deleted, since a lock on a deleted file excludes no process. */

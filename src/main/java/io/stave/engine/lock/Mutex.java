@@ -100,8 +100,6 @@ public final class Mutex extends ReentrantLock {
         } else {
             LockSupport.parkNanos(this, nanos);
         }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        Interrupts.restore(interrupted);
     }
 }

@@ -1,4 +1,4 @@
-/** The lock that the engine uses instead of monitors. */
+/** The lock that the engine uses instead of monitors, and waits that ignore interrupts. */
 @NullMarked
 package io.stave.engine.lock;
 

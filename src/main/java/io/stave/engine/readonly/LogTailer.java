@@ -1,7 +1,6 @@
 package io.stave.engine.readonly;
 
 import io.stave.CorruptionException;
-import io.stave.engine.common.Pause;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.RecordFormat;
@@ -17,6 +16,7 @@ import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
+import io.stave.engine.lock.Interrupts;
 import io.stave.engine.recovery.UnsealedLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -205,7 +205,7 @@ public final class LogTailer {
                     unsealed.markSynced(searchSyncMarkers(file, unsealed, thorough));
                     return;
                 }
-                Pause.uninterruptibly(PAUSE_NANOS);
+                Interrupts.sleepThrough(PAUSE_NANOS);
                 if (look > 1) {
                     unsealed.walkAgain();
                 }

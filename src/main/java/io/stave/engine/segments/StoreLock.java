@@ -3,7 +3,6 @@ package io.stave.engine.segments;
 import io.stave.CorruptionException;
 import io.stave.FormatVersionException;
 import io.stave.StoreLockedException;
-import io.stave.engine.common.Pause;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
@@ -14,6 +13,7 @@ import io.stave.engine.io.ProcessStart;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
+import io.stave.engine.lock.Interrupts;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -78,7 +78,7 @@ public final class StoreLock implements Closeable {
         Closeable lock = directory.tryLock(LOCK);
         for (int attempt = 1; lock == null && attempt < ATTEMPTS; attempt++) {
             // A reader may hold the lock briefly to test whether it is free.
-            Pause.uninterruptibly(PAUSE_NANOS);
+            Interrupts.sleepThrough(PAUSE_NANOS);
             lock = directory.tryLock(LOCK);
         }
         if (lock == null) {
@@ -164,7 +164,7 @@ public final class StoreLock implements Closeable {
             }
             // A new holder may not have written OWNER yet, which can take a while on a busy machine.
             before = now;
-            Pause.uninterruptibly(PAUSE_NANOS);
+            Interrupts.sleepThrough(PAUSE_NANOS);
         }
         return false;
     }

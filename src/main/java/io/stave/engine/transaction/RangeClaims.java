@@ -1,6 +1,6 @@
 package io.stave.engine.transaction;
 
-import io.stave.engine.common.Pause;
+import io.stave.engine.lock.Interrupts;
 import java.util.Collection;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -150,9 +150,7 @@ public final class RangeClaims {
                 defer(start);
             }
             state = State.RUNNING;
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
+            Interrupts.restore(interrupted);
         }
 
         /** Waits for at most one turn, and removes this claim if its holder used all of it. False at the deadline. */
@@ -173,7 +171,7 @@ public final class RangeClaims {
             state = State.DEFERRING;
             for (int i = 0; i < MAX_NAPS && System.nanoTime() - waitingSince < MAX_DEFERRED_WAIT_NANOS; i++) {
                 overtaken = false;
-                Pause.uninterruptibly(NAP_NANOS);
+                Interrupts.sleepThrough(NAP_NANOS);
                 if (!overtaken) {
                     return;
                 }

@@ -7,6 +7,7 @@ import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.lock.Interrupts;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.read.ReadPath;
 import java.nio.ByteBuffer;
@@ -341,9 +342,7 @@ public final class WriteRequest {
                 interrupted |= Thread.interrupted();
             }
         }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        Interrupts.restore(interrupted);
         return failure;
     }
 

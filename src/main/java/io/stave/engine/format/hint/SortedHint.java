@@ -1,11 +1,11 @@
 package io.stave.engine.format.hint;
 
-import io.stave.engine.common.Pause;
 import io.stave.engine.io.ColdReader;
 import io.stave.engine.io.MappedCopy;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.PerThread;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.lock.Interrupts;
 import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -253,7 +253,7 @@ public final class SortedHint implements AutoCloseable {
                 free();
                 return;
             }
-            Pause.uninterruptibly(CLOSE_POLL_NANOS);
+            Interrupts.sleepThrough(CLOSE_POLL_NANOS);
         }
     }
 }
