@@ -175,7 +175,7 @@ public final class StoreCloser {
                 components.segments.all().forEach(segment -> segment.mapping().release());
                 components.keydir.close();
                 components.load.abandon();
-                boolean unused = components.reclaimer.close(); // frees the tables that the keydir just retired
+                components.reclaimer.close(); // frees the tables that the keydir just retired
                 components.keydirHandle.close();
             }
             components.log.close();

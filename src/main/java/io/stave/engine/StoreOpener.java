@@ -131,7 +131,7 @@ public final class StoreOpener {
         StoreDirectory directory = context.directory();
         try (directory;
                 lock) {
-            boolean unused = context.reclaimer().close();
+            context.reclaimer().close();
             context.keydirHandle().close();
         } catch (IOException | RuntimeException | Error e) {
             cause.addSuppressed(e);

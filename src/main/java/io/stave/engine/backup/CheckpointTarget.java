@@ -223,7 +223,7 @@ final class CheckpointTarget implements Closeable {
         } catch (NoSuchFileException e) {
             return false;
         } catch (CorruptionException e) {
-            boolean unused = directory.delete(blob.file());
+            directory.delete(blob.file());
             return false;
         }
     }
@@ -267,7 +267,7 @@ final class CheckpointTarget implements Closeable {
         }
         for (String name : directory.list()) {
             if (StoreFiles.isOurs(name) && !listed.contains(name)) {
-                boolean unused = directory.delete(name);
+                directory.delete(name);
             }
         }
         directory.forceNames();
@@ -281,14 +281,14 @@ final class CheckpointTarget implements Closeable {
         Set<String> needed = blobs.stream().map(BlobReference::file).collect(Collectors.toSet());
         for (String name : directory.list()) {
             if (StoreFiles.isBlob(name) && !needed.contains(name)) {
-                boolean unused = directory.delete(name);
+                directory.delete(name);
             }
         }
     }
 
     private void delete(long id) throws IOException {
-        boolean unusedSegment = directory.delete(SegmentNames.segment(id));
-        boolean unusedHint = directory.delete(HintFile.name(id));
+        directory.delete(SegmentNames.segment(id));
+        directory.delete(HintFile.name(id));
     }
 
     /**
@@ -301,7 +301,7 @@ final class CheckpointTarget implements Closeable {
             deleteAllBut(content.segments());
             deleteBlobsBut(content.blobs());
             if (becomesStore) {
-                boolean unused = directory.delete(StoreFiles.CHECKPOINT);
+                directory.delete(StoreFiles.CHECKPOINT);
                 directory.forceNames();
             }
         } catch (IOException e) {
@@ -316,7 +316,7 @@ final class CheckpointTarget implements Closeable {
             if (previous == null) {
                 // Leave no store files behind, so that the next checkpoint can start afresh.
                 deleteBlobsBut(List.of());
-                boolean unused = directory.delete(StoreFiles.CHECKPOINT);
+                directory.delete(StoreFiles.CHECKPOINT);
             }
         } catch (IOException e) {
             cause.addSuppressed(e);

@@ -94,7 +94,7 @@ final class FileCopier {
 
     /** Replaces the hint of a segment that the target already has. */
     void replaceHint(ListedSegment segment) throws IOException {
-        boolean unused = target.delete(HintFile.name(segment.id()));
+        target.delete(HintFile.name(segment.id()));
         transferHint(segment);
     }
 
@@ -115,7 +115,7 @@ final class FileCopier {
             hint.read(entry -> checkCancelled.run());
             hint.filter();
         } catch (BadHintException e) {
-            boolean unused = target.delete(name);
+            target.delete(name);
         }
     }
 
@@ -137,7 +137,7 @@ final class FileCopier {
                         && header(source, name).equals(header(target, name))) {
                     tables.remove(name);
                 } else {
-                    boolean unused = target.delete(name);
+                    target.delete(name);
                 }
             }
             for (String name : tables) {
@@ -149,7 +149,7 @@ final class FileCopier {
             throw e;
         } catch (IOException | StaveException e) {
             new StoreLog(target.path()).debug("could not copy the keydir image", e);
-            boolean unused = KeydirImage.delete(target);
+            KeydirImage.delete(target);
         }
     }
 
@@ -175,7 +175,7 @@ final class FileCopier {
      */
     private void copy(String name, long maxBytes) throws IOException {
         String temporary = name + TEMPORARY;
-        boolean unused = target.delete(temporary);
+        target.delete(temporary);
         copy(name, temporary, maxBytes);
         FileInUseException.retry(() -> target.rename(temporary, name));
     }
@@ -218,7 +218,7 @@ final class FileCopier {
         } catch (IOException | RuntimeException e) {
             // Do not leave a bad blob under its final name, because the next checkpoint does not verify its chunks
             // again.
-            boolean unused = target.delete(name);
+            target.delete(name);
             throw e;
         }
     }

@@ -213,7 +213,7 @@ public final class Blobs {
 
     /** Deletes the file of an unreferenced blob. */
     public void delete(long id) {
-        boolean unused = delete(BlobNames.blob(id));
+        delete(BlobNames.blob(id));
     }
 
     /** Deletes a file and returns whether it is gone. */

@@ -70,7 +70,7 @@ final class Uploads {
                 return upload;
             } catch (IOException e) {
                 CloseHelper.quietClose(output);
-                boolean unused = blobs.delete(BlobNames.upload(id));
+                blobs.delete(BlobNames.upload(id));
                 blobs.delete(id);
                 throw blobs.failed("beginning an upload", e);
             }
@@ -170,7 +170,7 @@ final class Uploads {
         long oldest = Blobs.oldestUpload(options);
         for (State state : states()) {
             if (state.createdAt() < oldest && isAbandoned(state.id())) {
-                boolean unused = blobs.delete(BlobNames.upload(state.id()));
+                blobs.delete(BlobNames.upload(state.id()));
                 blobs.delete(state.id());
             }
         }

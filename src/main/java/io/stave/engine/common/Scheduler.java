@@ -237,7 +237,7 @@ public final class Scheduler {
                 earliest = now;
             }
             lastTick = now();
-            boolean unused = schedule(earliest);
+            schedule(earliest);
         }
     }
 

@@ -198,7 +198,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
 
     /** Runs the task, or else the duty. Returns the delay until the next step. */
     private long step(@Nullable Runnable task) {
-        boolean unused = Thread.interrupted();
+        Thread.interrupted();
         try {
             if (task != null) {
                 task.run();

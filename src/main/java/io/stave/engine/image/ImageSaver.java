@@ -118,7 +118,7 @@ public final class ImageSaver {
 
     private boolean saveBatch(boolean catchUp) throws IOException {
         if (!isWanted()) {
-            boolean unused = evict();
+            evict();
             return false;
         }
         long bytes = load.keydir().bytes();
@@ -182,7 +182,7 @@ public final class ImageSaver {
             tables.forEach(table -> current.saved(table, before, keys));
             store.errorHandler().recoverable().succeeded(Work.IMAGE);
             if (!onDisk.get()) { // evicted meanwhile
-                boolean unused = KeydirImage.delete(store.directory());
+                KeydirImage.delete(store.directory());
             }
         } finally {
             saving.unlock();

@@ -169,8 +169,7 @@ public final class HintProducer {
             makeMissing(next);
             if (!isLive(next)) {
                 // A merge has replaced the segment, and may have deleted its files before the hint was created.
-                boolean unused =
-                        obsoleteFiles.delete(HintFile.name(next.listed().id()));
+                obsoleteFiles.delete(HintFile.name(next.listed().id()));
             }
         }
         return 0;

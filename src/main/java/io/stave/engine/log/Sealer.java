@@ -63,7 +63,7 @@ public final class Sealer {
                     }
                 }
             } finally {
-                boolean unused = ended.complete(null);
+                ended.complete(null);
             }
         });
         if (!running) {
@@ -156,7 +156,7 @@ public final class Sealer {
         segment.drop();
         segments.remove(segment);
         segment.mapping().release();
-        boolean unused = obsoleteFiles.delete(segment.name()); // on failure, the next open deletes it
+        obsoleteFiles.delete(segment.name()); // on failure, the next open deletes it
     }
 
     private static ListedSegment entry(SegmentAppender appender) {

@@ -124,7 +124,7 @@ final class SegmentPreallocator {
                 appender = tryCreate(predecessor, baseSequence, capacity);
             }
         } finally {
-            boolean unused = created.complete(appender);
+            created.complete(appender);
         }
     }
 

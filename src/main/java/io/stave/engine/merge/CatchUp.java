@@ -193,7 +193,7 @@ public final class CatchUp {
 
     private void delete() {
         if (!store.errorHandler().failed()) { // a stopped store modifies no file (I8)
-            boolean unused = new ObsoleteFiles(directory).delete(NAME);
+            new ObsoleteFiles(directory).delete(NAME);
         }
     }
 }

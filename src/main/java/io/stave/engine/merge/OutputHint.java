@@ -108,7 +108,7 @@ final class OutputHint implements Closeable {
     private void scan(ListedSegment output) throws IOException {
         int length = (int) (output.length() / entries);
         progress.plan(2 * entries * MergeProgress.copying(length)); // it takes two passes
-        boolean unused = store.hints().build(output, entries, () -> {
+        store.hints().build(output, entries, () -> {
             progress.advance(MergeProgress.copying(length));
             return false;
         });

@@ -238,7 +238,7 @@ public final class SecondaryStore {
 
     private static void releaseAfterFailure(StoreDirectory directory, Reclaimer reclaimer, Throwable cause) {
         try {
-            boolean unused = reclaimer.close();
+            reclaimer.close();
             directory.close();
         } catch (IOException | RuntimeException e) {
             cause.addSuppressed(e);

@@ -83,7 +83,7 @@ public final class BlobInventory {
 
     /** Deletes an orphaned blob during the open. */
     void deleteBlob(long id) {
-        boolean unused = delete(BlobNames.blob(id));
+        delete(BlobNames.blob(id));
     }
 
     /** The names of the files that were deleted. */
@@ -143,7 +143,7 @@ public final class BlobInventory {
             } else if (files.contains(id) && canBeResumed(id)) {
                 files.remove(id);
             } else {
-                boolean unused = delete(BlobNames.upload(id));
+                delete(BlobNames.upload(id));
             }
         }
         if (committed) {

@@ -272,7 +272,7 @@ public final class KeydirLoad {
                     if (!imageIsCold && settings.threads() <= FEW_PROCESSORS && keydir().count() >= LONG_COPY_KEYS) {
                         background.pause(WARM_UP_NANOS);
                     }
-                    boolean unused = finishStripes(CompactKeydir.stripes());
+                    finishStripes(CompactKeydir.stripes());
                     finish();
                     observer.filled();
                 },

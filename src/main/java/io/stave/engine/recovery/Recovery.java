@@ -222,7 +222,7 @@ public final class Recovery {
         files.stream().filter(this::delete).forEach(orphansDeleted::add);
         if (marked && orphansDeleted.size() == files.size()) {
             directory.forceNames();
-            boolean unused = delete(StoreFiles.CHECKPOINT_UPDATE);
+            delete(StoreFiles.CHECKPOINT_UPDATE);
         }
     }
 

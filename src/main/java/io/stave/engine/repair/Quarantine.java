@@ -24,7 +24,7 @@ final class Quarantine {
     void keep(Collection<String> names) throws IOException {
         for (String name : names) {
             if (store.exists(name)) {
-                boolean unused = directory.delete(name);
+                directory.delete(name);
                 if (directory.link(store, name)) {
                     directory.force(name);
                 } else {

@@ -111,7 +111,7 @@ public final class Repair {
                 }
             }
             for (String table : plan.tables()) {
-                boolean unused = directory.delete(table);
+                directory.delete(table);
             }
             replaceHints(directory, plan);
             return plan;
@@ -127,7 +127,7 @@ public final class Repair {
 
     static void replaceHints(StoreDirectory directory, RepairPlan plan) throws IOException {
         for (ListedSegment segment : plan.hints()) {
-            boolean unused = directory.delete(HintFile.name(segment.id()));
+            directory.delete(HintFile.name(segment.id()));
         }
         HintRebuild.writeMissing(directory);
     }
@@ -169,10 +169,10 @@ public final class Repair {
         ManifestFile.install(directory, repaired);
         MergedFile.write(directory, repaired, repaired.segmentIdCeiling());
         for (String name : plan.replaced()) {
-            boolean unused = directory.delete(name);
+            directory.delete(name);
         }
         for (Damage damage : plan.damages()) {
-            boolean unused = directory.delete(HintFile.name(damage.segment().id()));
+            directory.delete(HintFile.name(damage.segment().id()));
         }
         directory.forceNames();
     }
@@ -202,7 +202,7 @@ public final class Repair {
         }
         for (String name : directory.list()) {
             if (name.endsWith(HintFile.SUFFIX) && StoreFiles.isOurs(name)) {
-                boolean unused = directory.delete(name);
+                directory.delete(name);
             }
         }
         directory.forceNames();
@@ -224,7 +224,7 @@ public final class Repair {
     private @Nullable ListedSegment rewrite(Damage damage, long id) throws IOException {
         List<Damage.LostRecord> known = damage.records() == null ? List.of() : damage.records();
         // An interrupted repair may have left this file behind.
-        boolean unused = directory.delete(SegmentNames.segment(id));
+        directory.delete(SegmentNames.segment(id));
         if (damage.kept() == 0 && known.isEmpty()) {
             return null;
         }
@@ -248,7 +248,7 @@ public final class Repair {
     }
 
     private @Nullable ListedSegment abandon(long id) throws IOException {
-        boolean unused = directory.delete(SegmentNames.segment(id));
+        directory.delete(SegmentNames.segment(id));
         return null;
     }
 }

@@ -18,7 +18,7 @@ public final class ObsoleteFiles {
     /** Deletes a file and returns whether it is gone. */
     public boolean delete(String name) {
         try {
-            boolean unused = directory.delete(name);
+            directory.delete(name);
             return true;
         } catch (IOException | OutOfMemoryError e) {
             logger.warn(

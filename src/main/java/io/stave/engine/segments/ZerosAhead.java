@@ -213,7 +213,7 @@ final class ZerosAhead {
         nextBlock = next;
         try {
             background.execute(() -> {
-                boolean unused = next.write();
+                next.write();
             });
         } catch (OutOfMemoryError e) {
             // The thread could not be started. The append that reaches the block will zero it.
