@@ -97,9 +97,9 @@ final class PinnedDirectory implements Closeable {
     }
 
     private static boolean shows(Path descriptor, long position) throws IOException {
-        Path shown = POSITIONS.resolve(descriptor.getFileName());
-        return Files.exists(shown)
-                && Files.readAllLines(shown).stream().anyMatch(line -> line.matches("pos:\\s*" + position));
+        Path info = POSITIONS.resolve(descriptor.getFileName());
+        return Files.exists(info)
+                && Files.readAllLines(info).stream().anyMatch(line -> line.matches("pos:\\s*" + position));
     }
 
     Path path() {

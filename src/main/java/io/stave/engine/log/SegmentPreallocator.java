@@ -96,9 +96,9 @@ final class SegmentPreallocator {
         return prepared;
     }
 
-    private @Nullable SegmentAppender await(CompletableFuture<@Nullable SegmentAppender> made) {
-        behind |= !made.isDone();
-        return made.join();
+    private @Nullable SegmentAppender await(CompletableFuture<@Nullable SegmentAppender> created) {
+        behind |= !created.isDone();
+        return created.join();
     }
 
     /** Records that the next segment has become active. */

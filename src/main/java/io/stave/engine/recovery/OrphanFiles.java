@@ -108,12 +108,12 @@ public final class OrphanFiles {
     }
 
     private static CorruptionException stale(List<String> newer, boolean checkpoint) {
-        int shown = Math.min(newer.size(), MAX_NAMES_SHOWN);
-        String more = shown < newer.size() ? " and " + (newer.size() - shown) + " more" : "";
+        int named = Math.min(newer.size(), MAX_NAMES_SHOWN);
+        String more = named < newer.size() ? " and " + (newer.size() - named) + " more" : "";
         return new CorruptionException(
                 ManifestFile.NAME,
                 0,
-                "a manifest that covers " + String.join(", ", newer.subList(0, shown)) + more,
+                "a manifest that covers " + String.join(", ", newer.subList(0, named)) + more,
                 "an older one, such as that of a backup",
                 checkpoint ? CHECKPOINT_ADVICE : ManifestFile.ADVICE);
     }

@@ -35,11 +35,11 @@ import org.jspecify.annotations.Nullable;
  * no waiting thread, so the {@code stave-commit} worker leads it.
  *
  * <p><b>Locking.</b> The lock guards the fields declared after it, the {@link GroupQueue} and its groups. It is held to
- * evaluate conditions and copy records, never to append or fsync. It may cover a query of the free space, a hint lookup
- * while the keydir loads, and a task of {@link #atRest}. Once a group is taken its records are immutable, so the leader
- * reads them without the lock while other threads evaluate conditions against them. Leader-only state in
- * {@link GroupCommit}, {@link ActiveLog} and {@link KeydirUpdater} needs no lock of its own: leadership changes hands
- * under this lock, so each leader sees its predecessor's writes.
+ * evaluate conditions and copy records, never to append or fsync. It may cover a query of the free space and a task of
+ * {@link #atRest}. Once a group is taken its records are immutable, so the leader reads them without the lock while
+ * other threads evaluate conditions against them. Leader-only state in {@link GroupCommit}, {@link ActiveLog} and
+ * {@link KeydirUpdater} needs no lock of its own: leadership changes hands under this lock, so each leader sees its
+ * predecessor's writes.
  *
  * <p><b>Guarantees.</b> Groups are appended, synced and published one at a time, in sequence order (I1, I2). A writer
  * returns only when its group has finished. If a group fails, all queued groups fail too, because their conditions may
