@@ -80,28 +80,48 @@ public final class RecordReader {
             byte[] key,
             int keyOffset,
             int keyLength) {
+        byte[] longValue = read(segment, offset, length, fetched, keyLength, true);
+        checkKey(segment, offset, key, keyOffset, keyLength);
+        return decode(segment, offset, length, longValue);
+    }
+
+    /**
+     * Copies a record and verifies its lengths and checksum. Leaves the header and key in {@link #head}, and also the
+     * value if the record is short.
+     *
+     * @return the stored value of a longer record if {@code keepValue}, and otherwise null
+     */
+    private byte @Nullable [] read(
+            Segment segment, int offset, int length, byte @Nullable [] fetched, int keyLength, boolean keepValue) {
         try {
             ByteBuffer bytes = source(segment, offset, length, fetched);
             readHead(segment, bytes, offset, length, keyLength);
+            int inHead = length <= MAX_SINGLE_COPY ? length : headLength;
             crc.reset();
-            if (length <= MAX_SINGLE_COPY) {
-                crc.update(head, RecordFormat.CHECKED_FROM, length - RecordFormat.CHECKED_FROM);
-                checkCrc(segment, offset);
-                checkKey(segment, offset, key, keyOffset, keyLength);
-                return compressed
-                        ? decompress(segment, offset, head, headLength, length - headLength)
-                        : Arrays.copyOfRange(head, headLength, length);
+            crc.update(head, RecordFormat.CHECKED_FROM, inHead - RecordFormat.CHECKED_FROM);
+            byte[] longValue = null;
+            if (length > MAX_SINGLE_COPY && keepValue) {
+                longValue = new byte[length - inHead];
+                MappedCopy.copy(bytes, start + inHead, longValue, longValue.length);
+                crc.update(longValue);
+            } else if (length > MAX_SINGLE_COPY) {
+                updateByChunks(bytes, start + inHead, length - inHead);
             }
-            byte[] value = new byte[length - headLength];
-            MappedCopy.copy(bytes, start + headLength, value, value.length);
-            crc.update(head, RecordFormat.CHECKED_FROM, headLength - RecordFormat.CHECKED_FROM);
-            crc.update(value);
-            checkCrc(segment, offset);
-            checkKey(segment, offset, key, keyOffset, keyLength);
-            return compressed ? decompress(segment, offset, value, 0, value.length) : value;
+            checkCrc(segment, offset, headView, (int) crc.getValue());
+            return longValue;
         } catch (InternalError e) {
             throw unreadable(segment, offset, length, e);
         }
+    }
+
+    /** Returns the value of the record that was just {@link #read}. */
+    private byte[] decode(Segment segment, int offset, int length, byte @Nullable [] longValue) {
+        if (longValue != null) {
+            return compressed ? decompress(segment, offset, longValue, 0, longValue.length) : longValue;
+        }
+        return compressed
+                ? decompress(segment, offset, head, headLength, length - headLength)
+                : Arrays.copyOfRange(head, headLength, length);
     }
 
     private static byte[] decompress(Segment segment, int offset, byte[] bytes, int at, int length) {
@@ -125,50 +145,20 @@ public final class RecordReader {
             byte[] key,
             int keyOffset,
             int keyLength) {
-        try {
-            ByteBuffer bytes = source(segment, offset, length, fetched);
-            readHead(segment, bytes, offset, length, keyLength);
-            crc.reset();
-            if (length <= MAX_SINGLE_COPY) {
-                crc.update(head, RecordFormat.CHECKED_FROM, length - RecordFormat.CHECKED_FROM);
-            } else {
-                crc.update(head, RecordFormat.CHECKED_FROM, headLength - RecordFormat.CHECKED_FROM);
-                updateByChunks(bytes, start + headLength, length - headLength);
-            }
-            checkCrc(segment, offset);
-            checkKey(segment, offset, key, keyOffset, keyLength);
-        } catch (InternalError e) {
-            throw unreadable(segment, offset, length, e);
-        }
+        read(segment, offset, length, fetched, keyLength, false);
+        checkKey(segment, offset, key, keyOffset, keyLength);
     }
 
     /** Verifies a record without checking its key, and returns its sequence. Throws like {@link #value}. */
     public long sequence(Segment segment, int offset, int length) {
-        try {
-            ByteBuffer bytes = segment.bytes();
-            copyHeader(segment, bytes, offset, length);
-            crc.reset();
-            updateByChunks(bytes, offset + RecordFormat.CHECKED_FROM, length - RecordFormat.CHECKED_FROM);
-            checkCrc(segment, offset);
-            return RecordFormat.sequence(headView, 0);
-        } catch (InternalError e) {
-            throw unreadable(segment, offset, length, e);
-        }
+        read(segment, offset, length, null, RecordFormat.keyLength(header(segment, offset, length), 0), false);
+        return sequence;
     }
 
     /** Verifies a record without checking its key, and returns its value. Throws like {@link #value}. */
     public byte[] value(Segment segment, int offset, int length) {
-        try {
-            ByteBuffer bytes = segment.bytes();
-            copyHeader(segment, bytes, offset, length);
-            int keyLength = RecordFormat.keyLength(headView, 0);
-            int keyAt = RecordFormat.keyOffset(offset, RecordFormat.flags(headView, 0));
-            byte[] key = new byte[Math.min(keyLength, Math.max(0, offset + length - keyAt))];
-            MappedCopy.copy(bytes, keyAt, key, key.length);
-            return value(segment, offset, length, key, 0, key.length);
-        } catch (InternalError e) {
-            throw unreadable(segment, offset, length, e);
-        }
+        int keyLength = RecordFormat.keyLength(header(segment, offset, length), 0);
+        return decode(segment, offset, length, read(segment, offset, length, null, keyLength, true));
     }
 
     /** Verifies a record without checking its key, and returns a copy. Throws like {@link #value}. */
@@ -178,12 +168,7 @@ public final class RecordReader {
             byte[] copy = new byte[length];
             MappedCopy.copy(bytes, start, copy, length);
             ByteBuffer record = ByteBuffer.wrap(copy).order(ByteOrder.LITTLE_ENDIAN);
-            int expected = RecordFormat.storedChecksum(record, 0);
-            int actual = RecordFormat.checksum(crc, record, 0, length)
-                    ^ RecordFormat.mask(segment.storeId(), segment.id(), offset);
-            if (expected != actual) {
-                throw damaged(segment, offset, "checksum " + hex(expected), "checksum " + hex(actual));
-            }
+            checkCrc(segment, offset, record, RecordFormat.checksum(crc, record, 0, length));
             RecordCursor cursor = new RecordCursor();
             cursor.set(record, 0, offset, length);
             if (cursor.compressed()) {
@@ -200,12 +185,8 @@ public final class RecordReader {
      * corruption will not produce the expected value by chance. A mismatch is verified. Throws like {@link #value}.
      */
     public boolean hasSequence(Segment segment, int offset, int length, long expected) {
-        try {
-            copyHeader(segment, segment.bytes(), offset, length);
-        } catch (InternalError e) {
-            throw unreadable(segment, offset, length, e);
-        }
-        return RecordFormat.sequence(headView, 0) == expected || sequence(segment, offset, length) == expected;
+        return RecordFormat.sequence(header(segment, offset, length), 0) == expected
+                || sequence(segment, offset, length) == expected;
     }
 
     /**
@@ -291,9 +272,14 @@ public final class RecordReader {
         }
     }
 
-    private void copyHeader(Segment segment, ByteBuffer bytes, int offset, int length) {
-        checkInside(segment, bytes, offset, length);
-        MappedCopy.copy(bytes, offset, head, RecordFormat.HEADER_LENGTH);
+    /** Returns a copy of the header, which is not verified. */
+    private ByteBuffer header(Segment segment, int offset, int length) {
+        try {
+            MappedCopy.copy(source(segment, offset, length, null), offset, head, RecordFormat.HEADER_LENGTH);
+            return headView;
+        } catch (InternalError e) {
+            throw unreadable(segment, offset, length, e);
+        }
     }
 
     private static void checkInside(Segment segment, ByteBuffer bytes, int offset, int length) {
@@ -309,9 +295,9 @@ public final class RecordReader {
         }
     }
 
-    private void checkCrc(Segment segment, int offset) {
-        int expected = RecordFormat.storedChecksum(headView, 0);
-        int actual = (int) crc.getValue() ^ RecordFormat.mask(segment.storeId(), segment.id(), offset);
+    private static void checkCrc(Segment segment, int offset, ByteBuffer record, int computed) {
+        int expected = RecordFormat.storedChecksum(record, 0);
+        int actual = computed ^ RecordFormat.mask(segment.storeId(), segment.id(), offset);
         if (expected != actual) {
             throw damaged(segment, offset, "checksum " + hex(expected), "checksum " + hex(actual));
         }
