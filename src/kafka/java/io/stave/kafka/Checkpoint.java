@@ -22,7 +22,7 @@ import org.apache.kafka.common.TopicPartition;
  *
  * @param layout the {@link Layout#id()} of the data
  * @param clean whether the data is known to have no write that Kafka has not committed
- * @param streamTime the highest time of any key, or -1
+ * @param streamTime the {@linkplain StreamTime#latest() stream time}, or -1
  * @param offsets the committed changelog offsets
  * @param position the input offsets that the data reflects, for interactive queries
  */

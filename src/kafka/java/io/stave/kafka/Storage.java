@@ -81,8 +81,7 @@ final class Storage {
         this.exactlyOnce = exactlyOnce(context);
         this.recordDropped = recordDropped;
         checkpoint.position().forEach((input, at) -> position.withComponent(input.topic(), input.partition(), at));
-        time.observe(checkpoint.streamTime());
-        time.releaseExpired();
+        time.resume(checkpoint.streamTime());
     }
 
     static Storage open(String name, Layout layout, StateStoreContext context) {
@@ -119,8 +118,8 @@ final class Storage {
         return position;
     }
 
-    long oldestLive() {
-        return time.oldestLive();
+    long oldestScanned() {
+        return time.oldestScanned();
     }
 
     byte @Nullable [] get(byte[] key) {
@@ -275,8 +274,7 @@ final class Storage {
                 position.getPartitionPositions(topic)
                         .forEach((partition, offset) -> inputs.put(new TopicPartition(topic, partition), offset));
             }
-            Checkpoint next =
-                    new Checkpoint(layout.id(), checkpoint.clean(), time.observed(), covered(offsets), inputs);
+            Checkpoint next = new Checkpoint(layout.id(), checkpoint.clean(), time.latest(), covered(offsets), inputs);
             if (next.logged() && !checkpoint.logged()) {
                 discardRocksDb();
             }

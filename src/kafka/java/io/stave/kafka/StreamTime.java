@@ -11,11 +11,16 @@ import java.time.InstantSource;
  * The stored expiries thus do not depend on the retention, which may change between runs. The clock may lag behind
  * {@link #oldestLive()}, by which readers filter.
  *
+ * <p>After an open, the time starts again with the first write, as with RocksDB. Kafka's aggregations and joins forget
+ * their own time too, and would silently compute from nothing if the store dropped what they accept. Until that write,
+ * the time of the previous run hides expired entries from scans.
+ *
  * <p>Only the holder of the store's lock modifies it.
  */
 final class StreamTime implements InstantSource {
     private final long retention;
     private volatile long observed = -1;
+    private volatile long previousRun = -1;
     private volatile long oldestKept;
 
     StreamTime(long retention) {
@@ -26,11 +31,17 @@ final class StreamTime implements InstantSource {
         return WriteOptions.defaults().expiry(time == Long.MAX_VALUE ? null : Instant.ofEpochMilli(time + 1));
     }
 
-    long observed() {
-        return observed;
+    /** The highest time written in this run or, if there is none, in the previous one. */
+    long latest() {
+        return Math.max(observed, previousRun);
+    }
+
+    void resume(long latest) {
+        previousRun = latest;
     }
 
     void observe(long time) {
+        previousRun = -1;
         if (time > observed) {
             observed = time;
         }
@@ -38,7 +49,15 @@ final class StreamTime implements InstantSource {
 
     /** The oldest time that is within the retention. */
     long oldestLive() {
-        long now = observed;
+        return oldestAt(observed);
+    }
+
+    /** The oldest time that scans return. */
+    long oldestScanned() {
+        return oldestAt(latest());
+    }
+
+    private long oldestAt(long now) {
         return now < retention ? 0 : Math.min(now - retention, Long.MAX_VALUE - 1) + 1;
     }
 

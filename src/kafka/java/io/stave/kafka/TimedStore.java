@@ -39,7 +39,7 @@ abstract class TimedStore extends AbstractStore implements KafkaInternals.HasRet
             long maxTime,
             boolean forward,
             Predicate<byte[]> filter) {
-        long oldest = Math.max(minTime, storage().oldestLive());
+        long oldest = Math.max(minTime, storage().oldestScanned());
         if (oldest > maxTime || reversed(from, to)) {
             return Selection.NOTHING;
         }

@@ -3,6 +3,7 @@ package io.stave.kafka;
 import static io.stave.kafka.TestTask.bytes;
 import static io.stave.kafka.TestTask.key;
 import static io.stave.kafka.TestTask.values;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -202,18 +203,51 @@ class RestartTest {
     }
 
     @Test
-    void streamTimeSurvivesARestart() {
+    void expiredWindowsStayOutOfScansAfterARestart() {
         try (TestTask task = new TestTask(directory)) {
             WindowStore<Bytes, byte[]> store = task.windows("store", 100);
             store.put(key("a"), bytes("old"), 0);
             store.put(key("a"), bytes("new"), 100);
             store.commit(Map.of(CHANGELOG, 1L));
         }
+        for (int idleRun = 0; idleRun < 2; idleRun++) {
+            try (TestTask task = new TestTask(directory)) {
+                WindowStore<Bytes, byte[]> store = task.windows("store", 100);
+                assertEquals(List.of("new"), values(store.all()));
+                store.commit(Map.of(CHANGELOG, 1L));
+            }
+        }
+    }
+
+    @Test
+    void restartEndsTheEffectOfATimestampFarInTheFuture() {
         try (TestTask task = new TestTask(directory)) {
             WindowStore<Bytes, byte[]> store = task.windows("store", 100);
-            store.put(key("b"), bytes("late"), 0);
-            assertEquals(List.of("new"), values(store.all()));
+            store.put(key("a"), bytes("future"), 1_000_000);
+            store.put(key("a"), bytes("dropped"), 0);
             assertEquals(1, task.metric("dropped-records-total"));
+            store.commit(Map.of(CHANGELOG, 1L));
+        }
+        try (TestTask task = new TestTask(directory)) {
+            WindowStore<Bytes, byte[]> store = task.windows("store", 100);
+            store.commit(Map.of(CHANGELOG, 1L));
+            store.put(key("a"), bytes("present"), 10);
+            store.commit(Map.of(CHANGELOG, 2L));
+            assertEquals(List.of("present", "future"), values(store.all()));
+        }
+    }
+
+    /** Kafka's aggregation accepts such a record, and would otherwise start the window's result again. */
+    @Test
+    void lateRecordRightAfterARestartFindsItsWindow() {
+        try (TestTask task = new TestTask(directory)) {
+            WindowStore<Bytes, byte[]> store = task.windows("store", 100);
+            store.put(key("a"), bytes("closed"), 0);
+            store.put(key("a"), bytes("open"), 100);
+            store.commit(Map.of(CHANGELOG, 1L));
+        }
+        try (TestTask task = new TestTask(directory)) {
+            assertArrayEquals(bytes("closed"), task.windows("store", 100).fetch(key("a"), 0));
         }
     }
 
