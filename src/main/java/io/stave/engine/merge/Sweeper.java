@@ -3,10 +3,10 @@ package io.stave.engine.merge;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.engine.common.StoreLog;
+import io.stave.engine.format.hint.HintBatch;
 import io.stave.engine.format.hint.HintVisitor;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordFormat;
-import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.log.WriteContext;
@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Removes expired keys from the keydir, so that their records count as garbage and merges can reclaim them. Segments
@@ -26,8 +27,8 @@ import java.util.function.LongSupplier;
  * <p>There are no per-key timers. Each segment tracks its earliest expiry, and once that passes, its hint is scanned,
  * or the segment itself if it has no hint. The scan also schedules the next sweep, for when another 1/16 of the
  * segment, or all that remains, will have expired. A sealed segment is thus scanned about 17 times, regardless of its
- * key count. An unsealed segment can still grow, so it is scanned whenever something has expired, using at most 1% of a
- * thread's time.
+ * key count, and each key is looked up once. An unsealed segment can still grow, so it is scanned whenever something
+ * has expired, using at most 1% of a thread's time.
  *
  * <p>Sweeps run one at a time, concurrently with everything else. A key is removed only if the keydir still points to
  * the expired record, so a newer put survives. If a merge copies the record meanwhile, the copy is garbage in its new
@@ -147,8 +148,12 @@ public final class Sweeper {
         boolean sealed = segment.state() == Segment.State.SEALED;
         long earliest = segment.beginSweep(); // restored if the scan fails for any reason
         try {
-            Walk walk = new Walk(segment, now);
-            segment.hint().readOrScan(walk);
+            Walk walk = new Walk(segment, earliest, now);
+            try {
+                segment.hint().readOrScan(walk);
+            } finally {
+                walk.expired.flush(); // also for the readable part of a damaged segment
+            }
             earliest = walk.earliest;
             if (sealed) {
                 segment.sweepNotBefore(walk.due());
@@ -165,18 +170,19 @@ public final class Sweeper {
         }
     }
 
-    /** One pass over the records of a segment. */
+    /** One pass over the records of a segment. It looks up only the keys that have expired since the previous pass. */
     private final class Walk implements HintVisitor {
         private final Segment segment;
+        private final long from;
         private final long now;
         private final ExpiryHistogram later = new ExpiryHistogram();
-        private final Fingerprint fingerprint = new Fingerprint();
-        private final KeySlice key = new KeySlice();
-        private final Location location = new Location();
+        private final KeyLookups expired = new KeyLookups(store, this::remove);
         private long earliest = Segment.NO_EXPIRY;
 
-        Walk(Segment segment, long now) {
+        /** No live record of the segment expires before {@code from}. */
+        Walk(Segment segment, long from, long now) {
             this.segment = segment;
+            this.from = from;
             this.now = now;
         }
 
@@ -186,22 +192,22 @@ public final class Sweeper {
             if (closed) {
                 throw new StoreClosedException();
             }
-            if (expiry == RecordFormat.NO_EXPIRY) {
-                return;
-            }
-            store.hash().hash(entry.buffer(), entry.keyPosition(), entry.keyLength(), fingerprint);
-            key.at(entry.buffer(), entry.keyPosition(), entry.keyLength());
-            boolean live = store.reads().findPublished(fingerprint.high, fingerprint.low, key, location)
-                    && location.segment == segment.handle()
-                    && location.offset == entry.offset();
-            if (!live) {
+            if (expiry == RecordFormat.NO_EXPIRY || expiry < from) {
                 return;
             }
             if (expiry <= now) {
-                keydirUpdater.expire(fingerprint.high, fingerprint.low, key, location);
+                expired.add(entry, segment.handle());
             } else {
                 earliest = Math.min(earliest, expiry);
-                later.add(saturated(expiry - now), location.length);
+                later.add(saturated(expiry - now), entry.length());
+            }
+        }
+
+        private void remove(HintBatch entries, int index, KeySlice key, @Nullable Location current) {
+            if (current != null
+                    && current.segment == segment.handle()
+                    && current.offset == entries.entry(index).offset()) {
+                keydirUpdater.expire(entries.high(index), entries.low(index), key, current);
             }
         }
 
