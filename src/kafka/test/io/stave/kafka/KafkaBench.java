@@ -2,6 +2,7 @@ package io.stave.kafka;
 
 import com.sun.management.OperatingSystemMXBean;
 import java.io.IOException;
+import java.lang.management.CompilationMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,6 +44,10 @@ import org.apache.kafka.streams.state.WindowStore;
 public final class KafkaBench {
     private static final TopicPartition CHANGELOG = new TopicPartition("changelog", 0);
     private static final int RECORDS_PER_COMMIT = 50_000;
+    private static final int WARM_UP_STEP = 250_000;
+    private static final int MAX_WARM_UP_FACTOR = 4;
+    private static final double SETTLED_COMPILE_SHARE = 0.1;
+    private static final CompilationMXBean COMPILER = ManagementFactory.getCompilationMXBean();
     private static final OperatingSystemMXBean SYSTEM =
             (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
 
@@ -54,7 +59,8 @@ public final class KafkaBench {
         LongConsumer open(Subject stores);
     }
 
-    private record Result(double cpuMicros, double maxPauseMillis) {}
+    /** {@code compileShare} is the JIT compiler's part of the CPU time. */
+    private record Result(long warmUp, double cpuMicros, double compileShare, double maxPauseMillis) {}
 
     /** The stores of one measurement. */
     private static final class Subject {
@@ -208,14 +214,24 @@ public final class KafkaBench {
         }
     }
 
-    /** Processes the records twice in the same stores, and measures the second half. */
-    private static Result measure(Workload workload, DslStoreSuppliers suppliers, int records) throws IOException {
+    /**
+     * Warms up, and then measures more records in the same stores.
+     *
+     * @param minWarmUp the number of records that are processed first in any case
+     * @param maxWarmUp the warm-up continues up to this number while the JIT compiler is busy
+     */
+    private static Result measure(
+            Workload workload, DslStoreSuppliers suppliers, long minWarmUp, long maxWarmUp, int records)
+            throws IOException {
         Path directory = Files.createTempDirectory(Files.createDirectories(Path.of("target")), "kafka-bench");
         try (TestTask task = new TestTask(directory)) {
             Subject subject = new Subject(task, suppliers);
             LongConsumer processor = workload.open(subject);
-            run(subject, processor, 0, records);
-            return run(subject, processor, records, records);
+            long done = 0;
+            for (boolean settled = false; done < (settled ? minWarmUp : maxWarmUp); done += WARM_UP_STEP) {
+                settled = run(subject, processor, done, WARM_UP_STEP).compileShare() < SETTLED_COMPILE_SHARE;
+            }
+            return run(subject, processor, done, records);
         } finally {
             Utils.delete(directory.toFile());
         }
@@ -223,6 +239,7 @@ public final class KafkaBench {
 
     private static Result run(Subject subject, LongConsumer processor, long first, int records) {
         long cpu = SYSTEM.getProcessCpuTime();
+        long compiled = COMPILER.getTotalCompilationTime();
         long maxPause = 0;
         long before = System.nanoTime();
         for (long offset = first; offset < first + records; offset++) {
@@ -235,7 +252,9 @@ public final class KafkaBench {
             maxPause = Math.max(maxPause, now - before);
             before = now;
         }
-        return new Result((SYSTEM.getProcessCpuTime() - cpu) / 1e3 / records, maxPause / 1e6);
+        double nanos = Math.max(1, SYSTEM.getProcessCpuTime() - cpu);
+        double compileShare = (COMPILER.getTotalCompilationTime() - compiled) * 1e6 / nanos;
+        return new Result(first, nanos / 1e3 / records, compileShare, maxPause / 1e6);
     }
 
     /** Prints a table in Markdown. */
@@ -247,22 +266,28 @@ public final class KafkaBench {
                     + workloads().keySet());
             System.exit(2);
         }
-        int records = args.length > 0 ? Integer.parseInt(args[0]) : 2_000_000;
-        System.out.println(
-                "| Workload | RocksDB, CPU us | Stave, CPU us | Ratio | RocksDB, pause ms | Stave, pause ms |");
-        System.out.println("|---|--:|--:|--:|--:|--:|");
-        for (Map.Entry<String, Workload> workload : workloads.entrySet()) {
-            Result rocksDb = measure(workload.getValue(), BuiltInDslStoreSuppliers.ROCKS_DB, records);
-            Result stave = measure(workload.getValue(), new StaveStoreSuppliers(), records);
+        int records = args.length > 0 ? Integer.parseInt(args[0]) : 750_000;
+        System.out.println("| Workload | RocksDB, CPU us | Stave, CPU us | Ratio | RocksDB, pause ms | Stave, pause ms"
+                + " | Warm-up records | Stave's JIT share |");
+        System.out.println("|---|--:|--:|--:|--:|--:|--:|--:|");
+        for (Map.Entry<String, Workload> entry : workloads.entrySet()) {
+            Workload workload = entry.getValue();
+            long maxWarmUp = (long) MAX_WARM_UP_FACTOR * records;
+            Result stave = measure(workload, new StaveStoreSuppliers(), records, maxWarmUp, records);
+            // Both stores are measured on the same records, and so on the same amount of data.
+            Result rocksDb =
+                    measure(workload, BuiltInDslStoreSuppliers.ROCKS_DB, stave.warmUp(), stave.warmUp(), records);
             System.out.printf(
                     Locale.ROOT,
-                    "| %s | %.1f | %.1f | %.2f | %.0f | %.0f |%n",
-                    workload.getKey(),
+                    "| %s | %.1f | %.1f | %.2f | %.0f | %.0f | %,d | %.0f%% |%n",
+                    entry.getKey(),
                     rocksDb.cpuMicros(),
                     stave.cpuMicros(),
                     stave.cpuMicros() / rocksDb.cpuMicros(),
                     rocksDb.maxPauseMillis(),
-                    stave.maxPauseMillis());
+                    stave.maxPauseMillis(),
+                    stave.warmUp(),
+                    100 * stave.compileShare());
         }
     }
 }
