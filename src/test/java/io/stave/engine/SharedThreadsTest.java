@@ -70,6 +70,18 @@ class SharedThreadsTest {
         Background.await(() -> threads.alive().size() <= 10);
     }
 
+    @Tag("long")
+    @Test
+    void storesWithUnsyncedWritesShareTheirThreads() {
+        for (int i = 0; i < 40; i++) {
+            open(new SimulatedDirectory(), OPTIONS.durability(Durability.OS));
+        }
+        Background.await(() -> {
+            stores.forEach(store -> store.put(KEY, KEY));
+            return threads.alive().size() <= 10;
+        });
+    }
+
     @Test
     void readOnlyStoreLeavesNoThread(@TempDir Path path) throws IOException {
         try (Stave store = Engine.open(RealDirectory.open(path), Options.defaults(), true)) {

@@ -32,6 +32,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
 
     private volatile @Nullable Thread thread;
     private volatile boolean woken;
+    private volatile boolean keepsThread;
 
     private final Mutex mutex = new Mutex();
 
@@ -40,7 +41,6 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
     private volatile boolean closed;
     private State state = State.IDLE;
     private boolean closedItself;
-    private boolean precise;
 
     private enum State {
         IDLE,
@@ -60,15 +60,12 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
     }
 
     /**
-     * Keeps the thread during the duty's delays, so that neither other stores nor a thread shortage can extend them.
+     * From now on keeps the thread during the duty's delays, so that neither other stores nor a thread shortage can
+     * extend them.
      */
-    public Worker precise() {
-        mutex.lock();
-        try {
-            precise = true;
-            return this;
-        } finally {
-            mutex.unlock();
+    public void keepThread() {
+        if (!keepsThread) {
+            keepsThread = true;
         }
     }
 
@@ -214,7 +211,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
     /** Gives up the current thread unless the worker still needs it. The caller holds the mutex. */
     private boolean tryRelease(Scheduler scheduler, long now, long delay, boolean lingering) {
         boolean mayWait = state == State.RUNNING && !closed;
-        if (mayWait && (lingering || delay <= LINGER_NANOS || (precise && delay != UNTIL_WOKEN))) {
+        if (mayWait && (lingering || delay <= LINGER_NANOS || (keepsThread && delay != UNTIL_WOKEN))) {
             return false;
         }
         thread = null;

@@ -64,7 +64,7 @@ public final class PeriodicSync {
         this.appendSyncMarker = appendSyncMarker;
         this.changeSignal = changeSignal;
         this.checksIdle = !store.settings().inline();
-        this.worker = store.worker("stave-force", this::workWhenDue).precise();
+        this.worker = store.worker("stave-force", this::workWhenDue);
     }
 
     /** Requests an fsync within {@code nanos}. {@code Long.MAX_VALUE} requests none. */
@@ -72,6 +72,7 @@ public final class PeriodicSync {
         if (nanos == NONE) {
             return;
         }
+        worker.keepThread(); // only an interval is a promise; the idle checks can share the timer
         long now = System.nanoTime() - origin;
         long before = deadline.getAndAccumulate(now + nanos, Math::min);
         if (before > now + nanos && !worker.wake()) {
