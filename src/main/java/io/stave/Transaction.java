@@ -41,7 +41,8 @@ import org.jspecify.annotations.Nullable;
  * read, through the store or a view instead of the transaction, that write is applied at once and invalidates the
  * attempt, even if the cursor is closed by then. Such a write throws {@link IllegalStateException} if an earlier
  * attempt wrote the same key that way, or if eight attempts have made such writes. The earlier writes all stay applied.
- * Writes by other threads count as ordinary conflicts.
+ * Writes by other threads count as ordinary conflicts. An attempt that reads a single key and writes nothing through
+ * the transaction is never invalidated, since one read is consistent by itself.
  *
  * <p><b>Contention.</b> Transactions that conflict queue for their keys and ranges, so they do not starve each other.
  * They wait up to five seconds per attempt and then proceed regardless. A transaction that reads ranges and keeps

@@ -17,7 +17,7 @@ public final class Bench {
     private static final String USAGE = """
             ./bench quick                     five minutes: fewer keys, peers and workloads, one round
             ./bench publish                   the first four parts, with their pages and charts: 30 minutes; needs root
-            ./bench publish PART...           those parts; keeps the results of the others
+            ./bench publish PART...           those parts; keeps all other results
             ./bench run [PART...] [options]   parts or selected workloads, written only to a JSON file
             ./bench restart [options]         open and close with up to 100 million keys: 15 minutes, 16 GB of disk
             ./bench compression DIRECTORY     disk use and gets with zstd; reads "apt-cache dumpavail" from standard input
@@ -25,7 +25,7 @@ public final class Bench {
             ./bench cluster [TURNS]           a three-node cluster against etcd; needs etcd and h2load: ten minutes
             ./bench changes [TURNS [DIVISOR]] the change feed against etcd: five minutes; DIVISOR scales it down
             ./bench queue [TURNS]             eight workers on one job queue against one worker: two minutes
-            ./bench kafka [RECORDS [NAME]]    the stores of Kafka Streams against its RocksDB: 20 minutes
+            ./bench kafka [RECORDS [NAME]]    the stores of Kafka Streams against its RocksDB: 12 minutes
             ./bench report [RUN.json [DOCS]]  the pages and charts from saved results, by default the published ones
             parts (options after a part's name apply only to it):
               in-memory      loads, gets, overwrites and durable puts with a million keys: 14 minutes, 5 GB of disk

@@ -94,7 +94,7 @@ record Layout(String id, int suffixLength, long retention, boolean duplicates) {
                 && (to == null || Arrays.compareUnsigned(stored, 1, end, to.get(), 0, to.get().length) <= 0);
     }
 
-    /** Returns the bound between the entries of a key that are before this time, read as unsigned, and the others. */
+    /** Returns the exclusive upper bound of the entries of a key that are before this time, read as unsigned. */
     static byte[] timeBound(byte[] key, long time) {
         return start(key, Long.BYTES).putLong(time).array();
     }

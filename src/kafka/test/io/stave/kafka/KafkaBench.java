@@ -132,7 +132,7 @@ public final class KafkaBench {
         };
     }
 
-    /** One record in five updates a table of 1 KiB rows, and the others look a row up. */
+    /** One record in five updates a table of 1 KiB rows, and four look a row up. */
     private static LongConsumer tableJoin(Subject stores) {
         KeyValueStore<Bytes, byte[]> table = stores.keyValues();
         byte[] row = new byte[1024];

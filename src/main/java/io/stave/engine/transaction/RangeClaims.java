@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * <p>So no transaction invalidates the oldest one once its claim covers what it reads.
  *
  * <p><b>Slow holders.</b> A waiter removes a claim whose holder keeps running for a whole turn, because that function
- * may be slow or itself waiting for another thread. The claim is never restored, so it delays the others only once. The
- * wait for the whole queue times out too.
+ * may be slow or itself waiting for another thread. The claim is never restored, so it delays other transactions only
+ * once. The wait for the whole queue times out too.
  *
  * <p><b>Time slices.</b> Handing over to a sleeping thread costs about as much as a short transaction. If threads do
  * nothing but conflict, a holder whose turn has come therefore defers for a few milliseconds, as long as others keep
