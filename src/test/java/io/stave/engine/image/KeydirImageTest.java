@@ -87,6 +87,7 @@ class KeydirImageTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "without file keys, a mapped file is never reopened")
     void lookupInAColdImageReadsTheFile(@TempDir Path path) {
         try (Stave store = Engine.open(openDirectory(path), OPTIONS, true)) {
             fillAndSave(store);
