@@ -266,7 +266,7 @@ public final class KafkaBench {
                     + workloads().keySet());
             System.exit(2);
         }
-        int records = args.length > 0 ? Integer.parseInt(args[0]) : 750_000;
+        int records = args.length > 0 ? Integer.parseInt(args[0]) : 500_000;
         System.out.println("| Workload | RocksDB, CPU us | Stave, CPU us | Ratio | RocksDB, pause ms | Stave, pause ms"
                 + " | Warm-up records | Stave's JIT share |");
         System.out.println("|---|--:|--:|--:|--:|--:|--:|--:|");
