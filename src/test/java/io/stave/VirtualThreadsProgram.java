@@ -53,6 +53,12 @@ final class VirtualThreadsProgram {
 
     private static final int BLOB_THRESHOLD = 1024;
 
+    /** The methods through which the JVM loads a class, links a call site, and registers an event class. */
+    private static final List<String> CLASS_LOADING = List.of(
+            "java.lang.ClassLoader.loadClass",
+            "java.lang.invoke.MethodHandleNatives.",
+            "jdk.jfr.internal.MetadataRepository.register");
+
     private static final Codec<String> CODEC = Codec.of(
             text -> park(text.getBytes(StandardCharsets.UTF_8)),
             bytes -> park(new String(bytes, StandardCharsets.UTF_8)));
@@ -114,16 +120,36 @@ final class VirtualThreadsProgram {
                         .stream()
                                 .map(frame -> frame.getMethod().getType().getName() + "."
                                         + frame.getMethod().getName())
-                                .filter(frame -> frame.startsWith("io.stave."))
-                                .limit(12)
                                 .toList();
-                stacks.add(event.getEventType().getName() + " at " + frames);
+                if (!isClassLoading(frames)) {
+                    stacks.add(event.getEventType().getName() + " at "
+                            + frames.stream()
+                                    .filter(frame -> frame.startsWith("io.stave."))
+                                    .limit(12)
+                                    .toList());
+                }
             }
         }
         if (!stacks.removeIf(stack -> stack.contains(Canary.class.getName()))) {
             System.out.println("the recording has missed a pinned thread");
         }
         stacks.forEach(System.out::println);
+    }
+
+    /**
+     * Whether the thread waited for one of the JDK's own locks while the JVM loaded, linked or initialized a class.
+     * That pins any code briefly, whenever another thread happens to hold the lock.
+     */
+    private static boolean isClassLoading(List<String> frames) {
+        if (frames.isEmpty()) {
+            return false;
+        }
+        // An event without a park or a wait comes from a monitor that the JVM has entered during one of these steps.
+        boolean parksOrWaits = frames.get(0).matches("java\\.lang\\.(VirtualThread|Object)\\..*");
+        return !parksOrWaits
+                || frames.stream()
+                        .takeWhile(frame -> !frame.startsWith("io.stave."))
+                        .anyMatch(frame -> CLASS_LOADING.stream().anyMatch(frame::startsWith));
     }
 
     private void run() throws Exception {
