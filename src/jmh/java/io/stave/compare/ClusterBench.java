@@ -30,7 +30,7 @@ final class ClusterBench implements AutoCloseable {
 
     private static final int NODES = 3;
     private static final int KEYS = 100_000;
-    private static final int TURN_SECONDS = 3;
+    private static final int TURN_SECONDS = 6;
     private static final int STEP_SECONDS = 5;
     private static final int FIRST_STEPS = 12;
     private static final int IDLE_SECONDS = 15;
@@ -64,7 +64,7 @@ final class ClusterBench implements AutoCloseable {
     /** Runs the benchmark and prints a table. The optional argument is the number of rounds. */
     static void run(List<String> words) throws Exception {
         Servers.require("etcd", "h2load");
-        try (ClusterBench bench = new ClusterBench(words.isEmpty() ? 5 : Integer.parseInt(words.get(0)))) {
+        try (ClusterBench bench = new ClusterBench(words.isEmpty() ? 3 : Integer.parseInt(words.get(0)))) {
             bench.startStaves();
             bench.firstMinute();
             bench.startEtcds();

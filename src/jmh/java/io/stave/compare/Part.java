@@ -14,16 +14,15 @@ import java.util.stream.Stream;
 
 /** A part of the published results, with its own data size and stores. Each can be run alone. */
 enum Part {
-    IN_MEMORY("--works=durable-1,durable-64,load,get-1,ycsb-a,overwrite --peers=stave,rocksdb-tuned,chronicle-map"
-            + " --keys=1M --value=1000 --seconds=4 --timeout=240"),
-    BEYOND_MEMORY("--works=cold-reads,cold-durable --peers=stave,rocksdb-tuned"
-            + " --keys=3M --value=1000 --memory=700 --heap=256m --seconds=4 --timeout=420"),
-    SCANS("--works=scans --peers=stave,rocksdb-tuned,lmdb --keys=1M --value=50 --seconds=4 --timeout=240"),
-    LONG_RUN(
-            "--works=long-run --peers=stave,rocksdb-tuned,rocksdb-blob --keys=750k --value=1000 --rounds=1 --seconds=1.5"),
-    LARGE_SCANS("--works=large-scans --peers=stave,rocksdb-tuned,lmdb --keys=100M --value=20 --seconds=4");
+    IN_MEMORY("--works=durable-1,durable-64,load,get-1,ycsb-a,overwrite --peers=stave,rocksdb-tuned,chronicle-map,lmdb"
+            + " --keys=1M --value=1000 --seconds=8 --timeout=300"),
+    BEYOND_MEMORY("--works=cold-reads,cold-durable --peers=stave,rocksdb-tuned,rocksdb-blob,lmdb,limit"
+            + " --keys=10M --value=1000 --memory=2048 --seconds=8"),
+    SCANS("--works=scans --peers=stave,rocksdb-tuned,lmdb --keys=1M --value=50 --seconds=8 --timeout=300"),
+    LONG_RUN("--works=long-run --peers=stave,rocksdb-tuned,rocksdb-blob --keys=1M --value=1000 --rounds=1 --seconds=3"),
+    LARGE_SCANS("--works=large-scans --peers=stave,rocksdb-tuned,lmdb --keys=100M --value=20 --seconds=8");
 
-    /** The parts that run if none is named. Together, they fit into half an hour on two CPUs. */
+    /** The parts that run if none is named. */
     static final List<Part> DEFAULT = List.of(IN_MEMORY, BEYOND_MEMORY, SCANS, LONG_RUN);
 
     private final List<String> defaults;
@@ -71,10 +70,9 @@ enum Part {
         return works().stream().anyMatch(work -> work.name().equals(one.work()));
     }
 
-    /** To save time, parts use only single puts, and measure Chronicle Map only in its best workloads. */
+    /** To save time, parts use only single puts, and leave out LMDB's slow unsynced writes. */
     static boolean includes(String work, String peer, WriteMethod way) {
-        boolean writes = work.equals(Workloads.LOAD) || work.equals(Workloads.OVERWRITE);
-        return way == WriteMethod.PUT && (writes || !peer.equals("chronicle-map"));
+        return way == WriteMethod.PUT && (!peer.equals("lmdb") || work.startsWith("get") || work.startsWith("durable"));
     }
 
     @Override

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -19,14 +20,13 @@ import java.util.regex.Pattern;
 final class ServerBench {
 
     private static final int CONNECTIONS = 50;
-    private static final int MANY_CONNECTIONS = 200;
     private static final int HTTP_CONNECTIONS = 64;
     private static final int VALUE_BYTES = 100;
     private static final int HTTP_VALUE_BYTES = 1024;
     private static final int KEYS = 100_000;
     private static final int PIPELINED = 16;
     private static final int WARM_UP_SECONDS = 30;
-    private static final int TURN_SECONDS = 2;
+    private static final int TURN_SECONDS = 6;
     private static final long LARGE_BYTES = 2L << 30;
 
     /** The summary line of {@code redis-benchmark}. */
@@ -42,7 +42,6 @@ final class ServerBench {
     }
 
     private static final RedisWorkload SET = new RedisWorkload("set", CONNECTIONS, 1);
-    private static final RedisWorkload GET = new RedisWorkload("get", CONNECTIONS, 1);
 
     private final Servers programs = new Servers();
     private final int turns;
@@ -53,21 +52,21 @@ final class ServerBench {
 
     /** Runs the benchmark and prints a table. The optional argument is the number of rounds. */
     static void run(List<String> words) throws Exception {
-        int turns = words.isEmpty() ? 5 : Integer.parseInt(words.get(0));
+        int turns = words.isEmpty() ? 3 : Integer.parseInt(words.get(0));
         Servers.require("redis-server", "redis-benchmark", "wrk", "curl");
         ServerBench bench = new ServerBench(turns);
         try (Servers programs = bench.programs) {
             System.out.println(
                     "| workload | Stave, k/s | Redis, k/s | Stave / Redis | CPU time per request, Stave / Redis |\n|---|--:|--:|--:|--:|");
-            bench.compare("forced", "sync", "always", List.of(SET, new RedisWorkload("set", CONNECTIONS, PIPELINED)));
+            bench.compare("fsync", "sync", "always", List.of(SET, new RedisWorkload("set", CONNECTIONS, PIPELINED)));
             List<RedisWorkload> works = new ArrayList<>();
             for (String command : List.of("set", "get")) {
-                for (int clients : new int[] {CONNECTIONS, 1, MANY_CONNECTIONS}) {
+                for (int clients : new int[] {CONNECTIONS, 1}) {
                     works.add(new RedisWorkload(command, clients, 1));
                 }
                 works.add(new RedisWorkload(command, CONNECTIONS, PIPELINED));
             }
-            bench.compare("not forced", "os", "no", works);
+            bench.compare("no fsync", "os", "no", works);
             bench.http();
         }
     }
@@ -110,12 +109,12 @@ final class ServerBench {
     private void compare(String name, String durability, String appendfsync, List<RedisWorkload> works)
             throws Exception {
         Ports servers = start(durability, appendfsync);
-        double unusedWarmUp = redis(servers.stave, SET, 20_000, WARM_UP_SECONDS);
+        double unusedWarmUp = warmUp(servers.stave, SET, WARM_UP_SECONDS);
         for (RedisWorkload work : works) {
             double[] staves = new double[turns];
             double[] redises = new double[turns];
             double[] costs = new double[turns];
-            double warm = redis(servers.stave, work, redis(servers.stave, work, 5_000, 1), TURN_SECONDS);
+            double warm = warmUp(servers.stave, work, TURN_SECONDS);
             for (int turn = 0; turn < turns; turn++) {
                 long ours = Servers.processorNanos(List.of(servers.ours));
                 staves[turn] = redis(servers.stave, work, warm, TURN_SECONDS);
@@ -128,6 +127,16 @@ final class ServerBench {
                     Locale.ROOT, "%s %.1f |%n", row(work.title() + ", " + name, staves, redises), median(costs));
         }
         programs.stopAll();
+    }
+
+    /** Runs a workload for at least that long, while its rate rises, and returns the last rate. */
+    private double warmUp(int port, RedisWorkload work, int seconds) throws Exception {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+        double rate = 5_000;
+        while (System.nanoTime() - deadline < 0) {
+            rate = redis(port, work, rate, 2);
+        }
+        return rate;
     }
 
     /** Runs for about {@code seconds}, assuming the given rate, and returns the measured rate. */
@@ -152,7 +161,7 @@ final class ServerBench {
                 "" + requests);
     }
 
-    /** Compares HTTP with the Redis protocol on the same server, and a large value transfer with a file copy. */
+    /** Measures puts and gets over HTTP, and compares the transfer of a large value with a file copy. */
     private void http() throws Exception {
         Ports servers = start("sync", "always");
         String url = "http://127.0.0.1:" + servers.http + "/kv/";
@@ -161,20 +170,18 @@ final class ServerBench {
                 wrk.method = "PUT"
                 wrk.body = string.rep("x", %d)
                 """.formatted(HTTP_VALUE_BYTES));
-        double unusedWarmUp = wrk(WARM_UP_SECONDS, "-s", put.toString(), url + "key");
+        double unusedWarmUp = wrk(WARM_UP_SECONDS, "-s", put.toString(), url + "key") + wrk(TURN_SECONDS, url + "key");
         double[] puts = new double[turns];
-        double[] sets = new double[turns];
-        double[] httpGets = new double[turns];
         double[] gets = new double[turns];
         for (int turn = 0; turn < turns; turn++) {
             puts[turn] = wrk(TURN_SECONDS, "-s", put.toString(), url + "key");
-            sets[turn] = redis(servers.stave, SET, 30_000, TURN_SECONDS);
-            httpGets[turn] = wrk(TURN_SECONDS, url + "key");
-            gets[turn] = redis(servers.stave, GET, 50_000, TURN_SECONDS);
+            gets[turn] = wrk(TURN_SECONDS, url + "key");
         }
-        System.out.println("\n| work | HTTP, k/s | Redis protocol, k/s | ratio |\n|---|--:|--:|--:|");
-        System.out.println(row("put of 1 KiB by HTTP, SET, forced", puts, sets));
-        System.out.println(row("get of 1 KiB by HTTP, GET", httpGets, gets));
+        System.out.printf(
+                Locale.ROOT,
+                "%nValues of 1 KiB over HTTP: %,.0f durable puts and %,.0f gets per second.%n",
+                median(puts),
+                median(gets));
         large(url + "large");
         programs.stopAll();
     }

@@ -18,7 +18,7 @@ final class MethodText {
             "Each workload runs in a new JVM, after all earlier writes have been synced. Each round starts with another"
                     + " store and reverses the direction, because one store's memory use affects the next.",
             "A workload warms up with its own operations until the JIT compiler has been busy for at most 5% of a"
-                    + " window. The window is half as long as a timed workload, and the warm-up at most four times as"
+                    + " window. The window is half as long as a timed workload, and the warm-up at most eight times as"
                     + " long. results.json has the compiler's share of each measurement.",
             "Gets, YCSB and overwrites use the store of that round's load, in that order. Gets and YCSB first read"
                     + " every key, to fill the store's own cache.",
@@ -35,8 +35,8 @@ final class MethodText {
                     "load",
                     "**Load.** One thread puts each key once, in random order, into an empty store. Timing ends with the"
                             + " last acknowledgement. *Merges afterwards* is the time that flushes and merges then need to"
-                            + " catch up. The warm-up loads throwaway stores of 100,000 keys, and the first of them"
-                            + " gives the rate of the *first puts in a cold JVM*."),
+                            + " catch up. A throwaway store of 100,000 keys gives the rate of the *first puts in a cold"
+                            + " JVM*. The warm-up then loads throwaway stores of the full size."),
             Map.entry(
                     "load-recycled",
                     "**Load in a cold JVM.** A whole load without a warm-up, into memory that a cached file releases"

@@ -15,7 +15,7 @@ final class Jit {
     // window has to be longer than the longest one.
     private static final double WINDOW = 0.5;
     private static final double STEP = 0.125;
-    private static final double MAX_WARM_UP = 4;
+    private static final double MAX_WARM_UP = 8;
 
     private static final CompilationMXBean COMPILER = ManagementFactory.getCompilationMXBean();
 

@@ -10,8 +10,7 @@ import java.nio.file.Path;
  * loading, unpacking and JIT compilation are not measured.
  */
 final class WarmUp {
-    /** The same for all peers: the more memory a warm-up frees, the cheaper are the page faults that follow. */
-    private static final int MAX_PUTS = 100_000;
+    private static final int COLD_PUTS = 100_000;
 
     private WarmUp() {}
 
@@ -27,28 +26,34 @@ final class WarmUp {
     }
 
     /**
-     * Loads small stores with the measured write method until compilation has settled. The first of them gives the rate
-     * in a cold JVM.
+     * Loads a small store, which gives the rate in a cold JVM, and then stores of the measured size until compilation
+     * has settled. A small store never reaches some of the code that a large one runs.
      */
     static Results puts(Context context, boolean sorted) throws Exception {
-        Context small = context.withKeys(Math.min(MAX_PUTS, context.keyCount()));
-        Values values = context.values();
         Results results = new Results();
-        Jit.Step load = unused -> play(small, store -> {
+        if (context.seconds() == 0) {
+            return results; // the load only prepares a store for other workloads
+        }
+        Values values = context.values();
+        Context small = context.withKeys(Math.min(COLD_PUTS, context.keyCount()));
+        play(small, store -> {
             long start = System.nanoTime();
-            LoadWorkload.put(
-                    store.bulk(context.way(), sorted), new Keys(sorted), values, small.keyCount(), Ballast.NONE);
-            results.all().putIfAbsent(Results.COLD_RATE, small.keyCount() * 1e9 / (System.nanoTime() - start));
+            load(store, small, values, sorted);
+            results.set(Results.COLD_RATE, small.keyCount() * 1e9 / (System.nanoTime() - start));
         });
-        return results.set(Results.WARM_UP_SECONDS, Jit.warmUp(context.seconds(), load));
+        Jit.Step step = unused -> play(context, store -> load(store, context, values, sorted));
+        return results.set(Results.WARM_UP_SECONDS, Jit.warmUp(context.seconds(), step));
     }
 
-    /** Like {@link #puts}, for the machine's limit. */
+    private static void load(Store store, Context context, Values values, boolean sorted) throws Exception {
+        LoadWorkload.put(store.bulk(context.way(), sorted), new Keys(sorted), values, context.keyCount(), Ballast.NONE);
+    }
+
+    /** Like {@link #puts}, for the machine's limit: memory that a warm-up frees makes later page faults cheaper. */
     static void writes(Context context) throws Exception {
         Path beside = context.directory().toAbsolutePath().getParent();
         Path directory = Files.createTempDirectory(beside, "rehearsal-");
-        Results unused = WriteLimits.sequential(
-                context.in(directory).withKeys(Math.min(MAX_PUTS, context.keyCount())), Ballast.NONE);
+        Results unused = WriteLimits.sequential(context.in(directory), Ballast.NONE);
         Directories.delete(directory);
         Directories.sync(beside);
     }

@@ -24,7 +24,7 @@ class JitTest {
 
     @Test
     void warmUpEndsAtItsLimitIfTheCompilerNeverSettles() throws Exception {
-        assertEquals(32, warmUp("x".repeat(100)));
+        assertEquals(64, warmUp("x".repeat(100)));
     }
 
     /** The compiler is busy in the seconds marked x. */
