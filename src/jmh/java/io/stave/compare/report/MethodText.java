@@ -36,15 +36,17 @@ final class MethodText {
                     "**Load.** One thread puts each key once, in random order, into an empty store. Timing ends with the"
                             + " last acknowledgement. *Merges afterwards* is the time that flushes and merges then need to"
                             + " catch up. A throwaway store of 100,000 keys gives the rate of the *first puts in a cold"
-                            + " JVM*. The warm-up then loads throwaway stores of the full size."),
+                            + " JVM*. The warm-up then loads stores of the full size. The rate is that of several more"
+                            + " loads, which together last more than 1.5 times as long as a timed workload."),
             Map.entry(
                     "load-recycled",
                     "**Load in a cold JVM.** A whole load without a warm-up, into memory that a cached file releases"
                             + " step by step. The *machine limit* writes the same bytes sequentially, without a store."),
             Map.entry(
                     "overwrite",
-                    "**Overwrite.** One thread overwrites as many random keys as the store has. At least three quarters"
-                            + " as many untimed overwrites come first, so that merges are running."),
+                    "**Overwrite.** One thread overwrites at least as many random keys as the store has, for at least"
+                            + " three times as long as a timed workload. Untimed overwrites, at least three for every"
+                            + " four keys, come first, so that merges are running."),
             Map.entry(
                     "get", "**Get.** Keys are uniformly random unless noted. Every store returns a copy of the value."),
             Map.entry("range", "**Ranges.** One thread reads keys in byte order, without values."),

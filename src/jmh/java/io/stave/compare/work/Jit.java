@@ -34,6 +34,10 @@ final class Jit {
             return new Times(nanos - start.nanos, compilingNanos - start.compilingNanos);
         }
 
+        Times plus(Times other) {
+            return new Times(nanos + other.nanos, compilingNanos + other.compilingNanos);
+        }
+
         /** Can exceed 1, because there are several compiler threads. */
         double compilingShare() {
             return (double) compilingNanos / nanos;

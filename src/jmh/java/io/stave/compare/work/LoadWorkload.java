@@ -27,6 +27,9 @@ final class LoadWorkload implements Workload {
         }
     }
 
+    /** One load can be short, so throwaway stores are timed first, for this many times a timed workload's duration. */
+    private static final double TIME_FACTOR = 1.5;
+
     private final Kind kind;
     private final boolean sorted;
 
@@ -82,17 +85,24 @@ final class LoadWorkload implements Workload {
         Results figures = new Results();
         Values values = context.values();
         Keys keys = new Keys(sorted);
+        long loads = 1;
+        Jit.Times timed = new Jit.Times(0, 0);
+        while (kind != Kind.RECYCLED && timed.nanos() < TIME_FACTOR * context.seconds() * 1e9) {
+            timed = timed.plus(WarmUp.load(context, sorted));
+            loads++;
+        }
         long written = ProcessStats.writtenBytes();
         Store store = context.open(Mode.UNFORCED, false);
         try {
             Jit.Times start = Jit.Times.now();
             put(store.bulk(context.way(), sorted), keys, values, context.keyCount(), ballast);
             long acknowledged = System.nanoTime();
+            timed = timed.plus(Jit.Times.now().since(start));
             if (kind != Kind.RECYCLED) {
-                figures.set(Results.COMPILING_SHARE, Jit.shareSince(start));
+                figures.set(Results.COMPILING_SHARE, timed.compilingShare());
             }
             store.settle();
-            figures.rate(context.keyCount(), acknowledged - start.nanos())
+            figures.rate(loads * context.keyCount(), timed.nanos())
                     .set("settleSeconds", (System.nanoTime() - acknowledged) / 1e9);
             Check.sample(store, keys, values, context.keyCount(), context.seed());
             ProcessStats.memory(figures);

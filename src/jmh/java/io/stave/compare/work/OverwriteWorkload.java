@@ -8,12 +8,15 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * A workload that overwrites as many random keys as the store has. Untimed overwrites come first, so that garbage and
- * merges are in their steady state.
+ * A workload that overwrites at least as many random keys as the store has. Untimed overwrites come first, so that
+ * garbage and merges are in their steady state.
  */
 final class OverwriteWorkload implements Workload {
     /** The untimed overwrites per key. By then, Stave has as much garbage as it tolerates. */
     private static final double UNTIMED = 0.75;
+
+    /** Overwrites run at least this many times longer than a timed workload, to span several merges. */
+    private static final int TIME_FACTOR = 3;
 
     private static final int PUTS_PER_CALL = 10 * WriteMethod.BATCH_RECORDS;
 
@@ -48,10 +51,16 @@ final class OverwriteWorkload implements Workload {
 
             long written = ProcessStats.writtenBytes();
             Jit.Times start = Jit.Times.now();
+            long untimed = writer.revision;
             writer.put(context.keyCount());
-            figures.rate(context.keyCount(), System.nanoTime() - start.nanos())
+            while (System.nanoTime() - start.nanos() < TIME_FACTOR * context.seconds() * 1e9) {
+                writer.put(PUTS_PER_CALL);
+            }
+            long puts = writer.revision - untimed;
+            double putBytes = context.withKeys(puts).liveBytes();
+            figures.rate(puts, System.nanoTime() - start.nanos())
                     .set(Results.COMPILING_SHARE, Jit.shareSince(start))
-                    .set("writeAmplification", (ProcessStats.writtenBytes() - written) / context.liveBytes())
+                    .set("writeAmplification", (ProcessStats.writtenBytes() - written) / putBytes)
                     .set("diskPeakBytes", disk.peak());
             Check.sample(store, writer.keys, writer.values, context.keyCount(), context.seed());
             ProcessStats.memory(figures);

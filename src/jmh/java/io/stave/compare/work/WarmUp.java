@@ -22,6 +22,7 @@ final class WarmUp {
             if (store.get(key) == null) {
                 throw Check.wrong(0);
             }
+            return null;
         });
     }
 
@@ -34,19 +35,21 @@ final class WarmUp {
         if (context.seconds() == 0) {
             return results; // the load only prepares a store for other workloads
         }
-        Values values = context.values();
-        Context small = context.withKeys(Math.min(COLD_PUTS, context.keyCount()));
-        play(small, store -> {
-            long start = System.nanoTime();
-            load(store, small, values, sorted);
-            results.set(Results.COLD_RATE, small.keyCount() * 1e9 / (System.nanoTime() - start));
-        });
-        Jit.Step step = unused -> play(context, store -> load(store, context, values, sorted));
-        return results.set(Results.WARM_UP_SECONDS, Jit.warmUp(context.seconds(), step));
+        long coldPuts = Math.min(COLD_PUTS, context.keyCount());
+        Jit.Times cold = load(context.withKeys(coldPuts), sorted);
+        return results.set(Results.COLD_RATE, coldPuts * 1e9 / cold.nanos())
+                .set(Results.WARM_UP_SECONDS, Jit.warmUp(context.seconds(), unused -> load(context, sorted)));
     }
 
-    private static void load(Store store, Context context, Values values, boolean sorted) throws Exception {
-        LoadWorkload.put(store.bulk(context.way(), sorted), new Keys(sorted), values, context.keyCount(), Ballast.NONE);
+    /** Loads a throwaway store, and returns the time that the puts took. */
+    static Jit.Times load(Context context, boolean sorted) throws Exception {
+        Values values = context.values();
+        return play(context, store -> {
+            Jit.Times start = Jit.Times.now();
+            LoadWorkload.put(
+                    store.bulk(context.way(), sorted), new Keys(sorted), values, context.keyCount(), Ballast.NONE);
+            return Jit.Times.now().since(start);
+        });
     }
 
     /** Like {@link #puts}, for the machine's limit: memory that a warm-up frees makes later page faults cheaper. */
@@ -58,17 +61,19 @@ final class WarmUp {
         Directories.sync(beside);
     }
 
-    private interface Part {
-        void play(Store store) throws Exception;
+    private interface Part<T> {
+        T play(Store store) throws Exception;
     }
 
-    private static void play(Context context, Part part) throws Exception {
+    private static <T> T play(Context context, Part<T> part) throws Exception {
         Path beside = context.directory().toAbsolutePath().getParent();
         Path directory = Files.createTempDirectory(beside, "rehearsal-");
+        T result;
         try (Store store = context.in(directory).open(Mode.UNFORCED, false)) {
-            part.play(store);
+            result = part.play(store);
         }
         Directories.delete(directory);
         Directories.sync(beside);
+        return result;
     }
 }
