@@ -44,8 +44,8 @@ import org.apache.kafka.streams.state.WindowStore;
 public final class KafkaBench {
     private static final TopicPartition CHANGELOG = new TopicPartition("changelog", 0);
     private static final int RECORDS_PER_COMMIT = 50_000;
-    private static final int WARM_UP_STEP = 250_000;
-    private static final int MAX_WARM_UP_FACTOR = 4;
+    private static final int WARM_UP_STEP = 500_000;
+    private static final int MAX_WARM_UP_FACTOR = 12;
     private static final double SETTLED_COMPILE_SHARE = 0.1;
     private static final CompilationMXBean COMPILER = ManagementFactory.getCompilationMXBean();
     private static final OperatingSystemMXBean SYSTEM =
