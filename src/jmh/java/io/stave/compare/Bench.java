@@ -16,7 +16,7 @@ import java.util.function.UnaryOperator;
 public final class Bench {
     private static final String USAGE = """
             ./bench quick                     five minutes: fewer keys, peers and workloads, one round
-            ./bench publish                   the first four parts, with their pages and charts: 30 minutes; needs root
+            ./bench publish                   the first four parts, with their pages and charts: 85 minutes; needs root
             ./bench publish PART...           those parts; keeps all other results
             ./bench run [PART...] [options]   parts or selected workloads, written only to a JSON file
             ./bench restart [options]         open and close with up to 100 million keys: 15 minutes, 16 GB of disk
@@ -28,12 +28,12 @@ public final class Bench {
             ./bench kafka [RECORDS [NAME]]    the stores of Kafka Streams against its RocksDB: 6 minutes
             ./bench report [RUN.json [DOCS]]  the pages and charts from saved results, by default the published ones
             parts (options after a part's name apply only to it):
-              in-memory      loads, gets, overwrites and durable puts with a million keys: 14 minutes, 5 GB of disk
-              beyond-memory  reads and durable overwrites on 3 GB in a cgroup of --memory=700 MiB:
-                             8 minutes, 10 GB of disk; needs root
-              scans          short scans and snapshots with a million keys: 4 minutes
+              in-memory      loads, gets, overwrites and durable puts with a million keys: 32 minutes, 5 GB of disk
+              beyond-memory  reads and durable overwrites on 10 GB in a cgroup of --memory=2048 MiB:
+                             40 minutes, 65 GB of disk; needs root
+              scans          short scans and snapshots with a million keys: 6 minutes
               long-run       overwrites at 100%, 80% and 50% of each store's maximum rate, with latency and disk use,
-                             in 40 intervals of --seconds=1.5: 4 minutes, 5 GB of disk
+                             in 40 intervals of --seconds=3: 8 minutes, 5 GB of disk
               large-scans    gets, scans and snapshots with 100 million keys: 20 minutes, 20 GB of disk, 16 GB of memory
             options (lists are comma-separated): --peers= --works= --keys= --value= --rounds= --seconds=
               --timeout=SECONDS --heap=1g --dir=WHERE --out=FILE --jdk=HOME --jdk22=HOME --halodb=JAR

@@ -144,7 +144,10 @@ final class PageText {
                         "Compare results only within a table. The machine is virtual: its slow system calls and page"
                                 + " faults favor Stave, which needs few of either. The speed of its memory and disk changes"
                                 + " within minutes, as the ranges show. Background threads share the CPUs with the workload."
-                                + " The stores are small, and these benchmarks do not cover slow disks or weeks of operation.");
+                                + " These benchmarks do not cover slow disks or weeks of operation.")
+                + paragraph("On these CPUs, a JVM needs 10 to 20 seconds of load to compile Stave's write path, and the"
+                        + " warm-up covers that. Code that runs once per segment or merge is compiled over the"
+                        + " following minutes, so that work is part of Stave's measured time.");
     }
 
     static String commands() {
@@ -152,7 +155,7 @@ final class PageText {
                 ## Measuring it again
 
                 ```
-                ./bench publish              # this page, RESULTS.md and the README's figures: 30 minutes, 10 GB of disk
+                ./bench publish              # this page, RESULTS.md and the README's figures: 85 minutes, 65 GB of disk
                 ./bench publish scans        # one part: in-memory, beyond-memory (needs root), scans or long-run
                 ./bench publish large-scans  # an additional part with 100 million keys
                 ./bench report               # write the pages again from performance/results.json
