@@ -25,7 +25,7 @@ public final class Bench {
             ./bench cluster [TURNS]           a three-node cluster against etcd; needs etcd and h2load: ten minutes
             ./bench changes [TURNS [DIVISOR]] the change feed against etcd: five minutes; DIVISOR scales it down
             ./bench queue [TURNS]             eight workers on one job queue against one worker: two minutes
-            ./bench kafka [RECORDS [NAME]]    the stores of Kafka Streams against its RocksDB: 6 minutes
+            ./bench kafka [RECORDS [NAME]]    the stores of Kafka Streams against its RocksDB: 8 minutes
             ./bench report [RUN.json [DOCS]]  the pages and charts from saved results, by default the published ones
             parts (options after a part's name apply only to it):
               in-memory      loads, gets, overwrites and durable puts with a million keys: 32 minutes, 5 GB of disk
