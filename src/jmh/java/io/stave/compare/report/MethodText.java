@@ -4,6 +4,7 @@ import static io.stave.compare.report.PageText.list;
 import static io.stave.compare.report.Text.paragraph;
 import static io.stave.compare.report.Text.row;
 
+import io.stave.compare.peer.LimitPeer;
 import io.stave.compare.result.Run;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -15,8 +16,8 @@ import java.util.stream.Collectors;
 /** The report's description of workloads, method, machine and settings. */
 final class MethodText {
     private static final List<String> METHOD = List.of(
-            "Each workload runs in a new JVM, after all earlier writes have been synced. Each round starts with another"
-                    + " store and reverses the direction, because one store's memory use affects the next.",
+            "Each workload runs in a new JVM, after all earlier writes have been synced. The order of the stores"
+                    + " rotates and reverses from round to round, because one store's memory use affects the next.",
             "A workload warms up with its own operations until the JIT compiler has been busy for at most 5% of a"
                     + " window. The window is half as long as a timed workload, and the warm-up at most eight times as"
                     + " long. results.json has the compiler's share of each measurement.",
@@ -26,7 +27,9 @@ final class MethodText {
                     + " key. At the end, 2,000 values are compared byte by byte and 2,000 absent keys are looked up.",
             "Only durable puts fsync. In the other workloads, an acknowledged put survives a process crash.",
             "Disk use is what `du` reports, sampled twice per second for the peak. Write amplification is write_bytes in"
-                    + " `/proc/self/io` per byte of keys and values. Memory is RssAnon, which includes the Java heap but"
+                    + " `/proc/self/io` per byte of keys and values. A page that is overwritten in place counts only"
+                    + " once until the kernel writes it back, which favors Chronicle Map. Memory is RssAnon, which"
+                    + " includes the Java heap but"
                     + " not the page cache. CPU time and disk reads are those of the whole process, per operation.");
 
     /** The description of each group of workloads, by a pattern for the start of the name. */
@@ -57,7 +60,7 @@ final class MethodText {
                     "**Sustained overwrites.** After a load, the run has 24 intervals at the maximum rate and 8 at each"
                             + " share, each as long as a timed workload. The first 12 are the warm-up, and the maximum is"
                             + " the mean rate of the next 12. A paced call's latency includes waking its thread, which"
-                            + " dominates the median."),
+                            + " dominates the median unless the store has a backlog."),
             Map.entry(
                     "reopen",
                     "**Open.** The time from the call to the first value, with classes and native libraries loaded."
@@ -71,8 +74,8 @@ final class MethodText {
                     "cold",
                     "**Memory limit.** The JVM starts in a memory cgroup with the store's files evicted, and reads are"
                             + " timed once the page cache is full. Durable overwrites run three times as long as reads."
-                            + " Before them, stores that collect garbage in a log get half as many overwrites as they"
-                            + " have keys."));
+                            + " Before them, Stave and BlobDB get half as many untimed overwrites as they have keys, so"
+                            + " that they have garbage to collect."));
 
     /** Facts that describe a moment rather than the machine or the settings. */
     private static final Set<String> OMITTED_FACTS = Set.of("started", "load average before the run");
@@ -85,7 +88,9 @@ final class MethodText {
                         run.measurements().stream().anyMatch(one -> one.work().matches("(" + group.getKey() + ").*")))
                 .map(Map.Entry::getValue)
                 .toList();
-        return "## Workloads\n\n" + list(workloads) + "## Method\n\n" + list(METHOD);
+        return "## Workloads\n\n"
+                + paragraph("Durations are multiples of one setting, the [seconds per timed workload](#machine).")
+                + list(workloads) + "## Method\n\n" + list(METHOD);
     }
 
     /** A table of the facts. Where parts differ, each value names its parts. */
@@ -114,7 +119,9 @@ final class MethodText {
         StringBuilder text = new StringBuilder("## Settings of each store\n\n");
         text.append(row("", "version", "a put survives", "with fsync", "get verifies a checksum"));
         text.append("|---|---|---|---|---|\n");
-        for (Run.PeerFacts peer : run.peers().values()) {
+        Map<String, Run.PeerFacts> stores = new LinkedHashMap<>(run.peers());
+        stores.remove(LimitPeer.NAME);
+        for (Run.PeerFacts peer : stores.values()) {
             text.append(row(
                     peer.title(),
                     peer.version(),

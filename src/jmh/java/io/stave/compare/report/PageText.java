@@ -10,6 +10,7 @@ import io.stave.compare.work.LongRunWorkload;
 import io.stave.compare.work.Results;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -69,10 +70,13 @@ final class PageText {
         boolean unsettled = all.stream()
                 .anyMatch(one -> Metric.ALL.stream().anyMatch(metric -> comparison.unsettled(metric, one.peer())));
         int rounds = comparison.run().rounds();
+        boolean phased = limited || comparison.topic() == Comparison.Topic.SCANS;
         return paragraph(comparison.size()
                 + (limited ? ", which includes the JVM and the page cache; " : ", all in the page cache; ")
                 + (rounds == 1 ? "a single round" : rounds + " rounds") + " at commit " + comparison.fact("commit")
                 + "."
+                + stages(all)
+                + (phased ? " Rows without a thread count use one thread." : "")
                 + (bareReads
                         ? " *Bare reads* use no store: each is one `pread` from Stave's files and a checksum, which"
                                 + " shows what the disk allows."
@@ -81,6 +85,19 @@ final class PageText {
                         ? " " + Comparison.UNSETTLED + " marks a rate during which the JIT compiler was still busy for"
                                 + " more than " + Unit.SHARE.text(Comparison.MAX_COMPILING_SHARE) + " of the time."
                         : ""));
+    }
+
+    /** Says how long the stages of a long run lasted; empty for other workloads. */
+    private static String stages(List<Measurement> measurements) {
+        return measurements.stream()
+                .map(one -> one.figures().get(LongRunWorkload.INTERVAL_SECONDS))
+                .filter(Objects::nonNull)
+                .findFirst()
+                .map(seconds -> LongRunWorkload.STAGES.stream()
+                        .map(stage -> Math.round(stage.intervals() * seconds) + " s at " + stage.percent() + "%")
+                        .toList())
+                .map(stages -> " The writer ran for " + enumerate(stages) + " of its maximum.")
+                .orElse("");
     }
 
     static String image(String path) {
@@ -134,8 +151,8 @@ final class PageText {
             text.append(wins.isEmpty() ? "" : name + " is faster" + wins + ". ");
         }
         return "## Where other stores win\n\n"
-                + paragraph(text + "In the separate measurements, RocksDB compresses better and opens sooner after a"
-                        + " clean close.");
+                + paragraph(text + "The tables also show smaller differences, cold JVMs and disk use in bold. In the"
+                        + " separate measurements, RocksDB compresses better and opens sooner after a clean close.");
     }
 
     static String limits() {
@@ -145,9 +162,11 @@ final class PageText {
                                 + " faults favor Stave, which needs few of either. The speed of its memory and disk changes"
                                 + " within minutes, as the ranges show. Background threads share the CPUs with the workload."
                                 + " These benchmarks do not cover slow disks or weeks of operation.")
-                + paragraph("On these CPUs, a JVM needs 10 to 20 seconds of load to compile Stave's write path, and the"
-                        + " warm-up covers that. Code that runs once per segment or merge is compiled over the"
-                        + " following minutes, so that work is part of Stave's measured time.");
+                + paragraph(
+                        "On these CPUs, a JVM needs 10 to 20 seconds of load to compile Stave's write path, and timing"
+                                + " starts after that. Code that runs once per segment or merge is compiled over the"
+                                + " following minutes. That is why some write rates are marked: the compiler's work"
+                                + " counts against Stave there.");
     }
 
     static String commands() {

@@ -97,7 +97,7 @@ final class Readme {
                                 Topic.IN_MEMORY,
                                 Metric.named("overwrite", Results.RATE),
                                 "unsynced overwrites in memory"),
-                        clause(Topic.SCANS, scan, "scans of 100 entries in memory"),
+                        clause(Topic.SCANS, scan, "scans of 100 small entries in memory"),
                         clause(
                                 Topic.BEYOND_MEMORY,
                                 Metric.beyondMemory(Phase.LONG_SCAN),

@@ -76,6 +76,7 @@ class ReportTest {
     void lowerLatencyIsBetter() throws IOException {
         String page = page(List.of(longRun("stave", 500), longRun("lmdb", 2_000)), "PROCESS_CRASH");
         assertTrue(page.contains("At 80% of its own maximum: put p99 | 500 µs | 2.00 ms, 4.0× |"), page);
+        assertTrue(page.replace('\n', ' ').contains("ran for 72 s at 100%, 24 s at 80% and 24 s at 50%"), page);
     }
 
     @Test
