@@ -6,7 +6,7 @@
 
   <groupId>io.stave</groupId>
   <artifactId>stave</artifactId>
-  <version>0.6.0-SNAPSHOT</version>
+  <version>0.6.0</version>
 
   <name>Stave</name>
   <description>An embeddable, durable key-value store for the JVM.</description>
@@ -31,7 +31,7 @@
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- A fixed timestamp makes the jars reproducible. -->
-    <project.build.outputTimestamp>2026-12-29T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2026-12-30T00:00:00Z</project.build.outputTimestamp>
 
     <!-- The version in the server jar. The adapter supports 1.15 and later, which .ci/run checks. -->
     <micrometer.version>1.18.0</micrometer.version>

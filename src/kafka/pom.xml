@@ -7,7 +7,7 @@
 
   <groupId>io.stave</groupId>
   <artifactId>stave-kafka-streams</artifactId>
-  <version>0.6.0-SNAPSHOT</version>
+  <version>0.6.0</version>
 
   <name>Stave for Kafka Streams</name>
   <description>Key-value, window and session stores for Kafka Streams, without native code.</description>
@@ -21,7 +21,7 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <project.build.outputTimestamp>2026-12-29T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2026-12-30T00:00:00Z</project.build.outputTimestamp>
     <kafka.version>4.4.0</kafka.version>
     <!-- The version that Kafka uses. -->
     <slf4j.version>1.7.36</slf4j.version>
