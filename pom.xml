@@ -6,7 +6,7 @@
 
   <groupId>io.stave</groupId>
   <artifactId>stave</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0-SNAPSHOT</version>
 
   <name>Stave</name>
   <description>An embeddable, durable key-value store for the JVM.</description>

@@ -7,7 +7,7 @@
 
   <groupId>io.stave</groupId>
   <artifactId>stave-benchmarks</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0-SNAPSHOT</version>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>

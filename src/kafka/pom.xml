@@ -7,7 +7,7 @@
 
   <groupId>io.stave</groupId>
   <artifactId>stave-kafka-streams</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0-SNAPSHOT</version>
 
   <name>Stave for Kafka Streams</name>
   <description>Key-value, window and session stores for Kafka Streams, without native code.</description>

@@ -7,7 +7,7 @@
 
   <groupId>io.stave</groupId>
   <artifactId>stave-jcache-tck</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0-SNAPSHOT</version>
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
