@@ -1,28 +1,30 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The benchmarks and their tests, with 150 MB of other stores to compare with. ./bench builds the server jar, then this. -->
+<!-- The benchmarks, with 150 MB of other stores to compare with. ./bench builds them; "mvn -f src verify -Donly=jmh" tests them. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <groupId>io.stave</groupId>
+  <parent>
+    <groupId>io.stave</groupId>
+    <artifactId>stave-parent</artifactId>
+    <version>0.7.0-SNAPSHOT</version>
+    <relativePath>../pom.xml</relativePath>
+  </parent>
   <artifactId>stave-benchmarks</artifactId>
-  <version>0.7.0-SNAPSHOT</version>
+
+  <name>Stave benchmarks</name>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
-    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <jmh.version>1.37</jmh.version>
+    <!-- The tests of the warm-up need the optimizing compiler. -->
+    <stave.test.jit/>
+    <maven.install.skip>true</maven.install.skip>
   </properties>
 
-  <!-- MapDB declares version ranges for these. -->
+  <!-- MapDB declares version ranges for these, and for Guava. -->
   <dependencyManagement>
     <dependencies>
-      <dependency>
-        <groupId>com.google.guava</groupId>
-        <artifactId>guava</artifactId>
-        <version>33.8.0-jre</version>
-      </dependency>
       <dependency>
         <groupId>org.eclipse.collections</groupId>
         <artifactId>eclipse-collections</artifactId>
@@ -44,10 +46,8 @@
   <dependencies>
     <dependency>
       <groupId>io.stave</groupId>
-      <artifactId>stave</artifactId>
+      <artifactId>stave-server</artifactId>
       <version>${project.version}</version>
-      <scope>system</scope>
-      <systemPath>${maven.multiModuleProjectDirectory}/target/stave-${project.version}-server.jar</systemPath>
     </dependency>
     <dependency>
       <groupId>org.openjdk.jmh</groupId>
@@ -77,7 +77,6 @@
     <dependency>
       <groupId>redis.clients</groupId>
       <artifactId>jedis</artifactId>
-      <version>7.0.0</version>
     </dependency>
 
     <!-- The other stores. -->
@@ -121,13 +120,6 @@
     <dependency>
       <groupId>net.openhft</groupId>
       <artifactId>chronicle-map</artifactId>
-      <version>2026.1</version>
-      <exclusions>
-        <exclusion>
-          <groupId>net.openhft</groupId>
-          <artifactId>chronicle-analytics</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <!-- One version for both Xodus and MapDB. -->
     <dependency>
@@ -139,7 +131,6 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
-      <version>5.14.4</version>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -147,41 +138,28 @@
   <build>
     <directory>../../target/jmh</directory>
     <sourceDirectory>java</sourceDirectory>
-    <testSourceDirectory>../test/java</testSourceDirectory>
+    <testSourceDirectory>test</testSourceDirectory>
     <plugins>
       <plugin>
-        <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
-      </plugin>
-      <plugin>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.9.0</version>
-      </plugin>
-      <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
-        <configuration>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>org.openjdk.jmh</groupId>
-              <artifactId>jmh-generator-annprocess</artifactId>
-              <version>${jmh.version}</version>
-            </path>
-          </annotationProcessorPaths>
-          <testIncludes>
-            <testInclude>io/stave/compare/**</testInclude>
-          </testIncludes>
-        </configuration>
-      </plugin>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.4</version>
-        <configuration>
-          <workingDirectory>../..</workingDirectory>
-          <includes>
-            <include>io/stave/compare/**/*Test</include>
-          </includes>
-        </configuration>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <!-- Like tests, the benchmarks get javac's lints but not Error Prone. JMH generates code for them. -->
+            <configuration combine.self="override">
+              <compilerArgs>
+                <arg>-Xlint:all,-path,-processing,-try,-serial,-classfile</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>org.openjdk.jmh</groupId>
+                  <artifactId>jmh-generator-annprocess</artifactId>
+                  <version>${jmh.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -1,34 +1,25 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Stave as the state store of Kafka Streams. It uses the installed library, or with -Pbuilt the jar in target. -->
+<!-- Stave as the state store of Kafka Streams. "mvn -f src verify -Donly=kafka" builds and tests it; -Dlong adds a real broker. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <groupId>io.stave</groupId>
+  <parent>
+    <groupId>io.stave</groupId>
+    <artifactId>stave-parent</artifactId>
+    <version>0.7.0-SNAPSHOT</version>
+    <relativePath>../pom.xml</relativePath>
+  </parent>
   <artifactId>stave-kafka-streams</artifactId>
-  <version>0.7.0-SNAPSHOT</version>
 
   <name>Stave for Kafka Streams</name>
   <description>Key-value, window and session stores for Kafka Streams, without native code.</description>
-  <licenses>
-    <license>
-      <name>Apache-2.0</name>
-      <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
-    </license>
-  </licenses>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
-    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <project.build.outputTimestamp>2026-12-30T00:00:00Z</project.build.outputTimestamp>
     <kafka.version>4.4.0</kafka.version>
     <!-- The version that Kafka uses. -->
     <slf4j.version>1.7.36</slf4j.version>
-    <!-- The profile "checks" has its own output directory, or Maven would skip Error Prone after an unchecked build. -->
-    <stave.classes>classes</stave.classes>
-    <!-- -Dlong adds the test with a real broker. -->
-    <excludedGroups>long</excludedGroups>
   </properties>
 
   <dependencies>
@@ -52,14 +43,12 @@
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
-      <version>1.0.1</version>
       <scope>provided</scope>
     </dependency>
   </dependencies>
 
   <build>
     <directory>../../target/kafka</directory>
-    <outputDirectory>${project.build.directory}/${stave.classes}</outputDirectory>
     <sourceDirectory>java</sourceDirectory>
     <testSourceDirectory>test</testSourceDirectory>
     <resources>
@@ -73,78 +62,36 @@
     </resources>
     <plugins>
       <plugin>
-        <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
-      </plugin>
-      <plugin>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.9.0</version>
-      </plugin>
-      <plugin>
-        <artifactId>maven-install-plugin</artifactId>
-        <version>3.1.4</version>
-      </plugin>
-      <plugin>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
-        <configuration>
-          <proc>none</proc>
-        </configuration>
-      </plugin>
-      <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.4</version>
         <configuration>
-          <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dorg.slf4j.simpleLogger.defaultLogLevel=warn</argLine>
-          <workingDirectory>../..</workingDirectory>
-          <redirectTestOutputToFile>true</redirectTestOutputToFile>
-          <runOrder>alphabetical</runOrder>
+          <argLine>${stave.test.jit} -Dorg.slf4j.simpleLogger.defaultLogLevel=warn</argLine>
         </configuration>
       </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
-        <version>3.4.2</version>
         <configuration>
           <archive>
-            <addMavenDescriptor>false</addMavenDescriptor>
-            <manifest>
-              <addDefaultEntries>false</addDefaultEntries>
-              <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
-            </manifest>
             <manifestEntries>
               <Automatic-Module-Name>io.stave.kafka</Automatic-Module-Name>
             </manifestEntries>
           </archive>
         </configuration>
       </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+      </plugin>
     </plugins>
   </build>
 
   <profiles>
     <profile>
-      <!-- The library jar that "mvn package" has built, so that CI and ./bench install nothing. -->
-      <id>built</id>
-      <dependencies>
-        <dependency>
-          <groupId>io.stave</groupId>
-          <artifactId>stave</artifactId>
-          <version>${project.version}</version>
-          <scope>system</scope>
-          <systemPath>${maven.multiModuleProjectDirectory}/target/stave-${project.version}.jar</systemPath>
-        </dependency>
-        <dependency>
-          <groupId>org.agrona</groupId>
-          <artifactId>agrona</artifactId>
-          <version>2.6.0</version>
-        </dependency>
-      </dependencies>
-    </profile>
-    <profile>
       <!-- Kafka's contract tests, its broker, and what they need. -->
       <id>tests</id>
       <activation>
         <property>
-          <name>!maven.test.skip</name>
+          <name>maven.test.skip</name>
+          <value>!true</value>
         </property>
       </activation>
       <dependencies>
@@ -184,7 +131,6 @@
         <dependency>
           <groupId>org.junit.jupiter</groupId>
           <artifactId>junit-jupiter</artifactId>
-          <version>5.14.4</version>
           <scope>test</scope>
         </dependency>
         <dependency>
@@ -208,28 +154,12 @@
       </dependencies>
     </profile>
     <profile>
-      <id>long</id>
-      <activation>
-        <property>
-          <name>long</name>
-        </property>
-      </activation>
-      <properties>
-        <excludedGroups/>
-      </properties>
-    </profile>
-    <profile>
-      <!-- javac's lints, Error Prone and NullAway, as in the main pom, whose formatter also covers these sources. -->
       <id>checks</id>
       <activation>
         <property>
           <name>checks</name>
         </property>
       </activation>
-      <properties>
-        <stave.classes>checked-classes</stave.classes>
-        <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
-      </properties>
       <build>
         <plugins>
           <plugin>
@@ -238,26 +168,10 @@
               <execution>
                 <id>default-compile</id>
                 <configuration>
-                  <compilerArgs>
-                    <arg>-XDcompilePolicy=simple</arg>
-                    <arg>--should-stop=ifError=FLOW</arg>
-                    <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                    <arg>-Xlint:all,-path</arg>
+                  <compilerArgs combine.children="append">
+                    <arg>-Xlint:-path</arg>
                     <arg>-Xdoclint:all/protected,-missing</arg>
-                    <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.stave</arg>
                   </compilerArgs>
-                  <annotationProcessorPaths>
-                    <path>
-                      <groupId>com.google.errorprone</groupId>
-                      <artifactId>error_prone_core</artifactId>
-                      <version>2.42.0</version>
-                    </path>
-                    <path>
-                      <groupId>com.uber.nullaway</groupId>
-                      <artifactId>nullaway</artifactId>
-                      <version>0.12.10</version>
-                    </path>
-                  </annotationProcessorPaths>
                 </configuration>
               </execution>
             </executions>

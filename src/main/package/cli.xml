@@ -19,9 +19,6 @@
       <excludes>
         <exclude>module-info.class</exclude>
         <exclude>io/stave/crashtest/**</exclude>
-        <exclude>io/stave/server/**</exclude>
-        <exclude>META-INF/services/com.alipay.*</exclude>
-        <exclude>META-INF/services/org.slf4j.*</exclude>
       </excludes>
     </fileSet>
     <fileSet>

@@ -1,5 +1,5 @@
-# After src/main/package/build:
-#   docker build -t stave:VERSION -f src/main/package/Dockerfile target
+# After src/server/package/build:
+#   docker build -t stave:VERSION -f src/server/package/Dockerfile target
 
 FROM debian:12-slim AS runtime
 RUN apt-get update && apt-get install -y --no-install-recommends openjdk-17-jdk-headless

@@ -16,14 +16,10 @@
     <fileSet>
       <directory>${project.build.outputDirectory}</directory>
       <outputDirectory>/</outputDirectory>
-      <excludes>
-        <exclude>module-info.class</exclude>
-        <exclude>io/stave/crashtest/**</exclude>
-      </excludes>
     </fileSet>
     <!-- Of what does not bring its own. -->
     <fileSet>
-      <directory>src/main/package/licences</directory>
+      <directory>package/licences</directory>
       <outputDirectory>/META-INF/licences</outputDirectory>
     </fileSet>
   </fileSets>
@@ -60,6 +56,9 @@
     <dependencySet>
       <outputDirectory>/META-INF/licences/${artifact.artifactId}</outputDirectory>
       <useProjectArtifact>false</useProjectArtifact>
+      <excludes>
+        <exclude>io.stave:*</exclude>
+      </excludes>
       <unpack>true</unpack>
       <unpackOptions>
         <includes>

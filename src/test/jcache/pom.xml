@@ -1,17 +1,26 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Runs the JCache (JSR 107) TCK against the cli jar, which "mvn package" builds. The TCK starts servers on loopback. -->
+<!-- "mvn -f src verify -Donly=test/jcache" runs the JCache (JSR 107) TCK against the library. The TCK starts servers on loopback. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <groupId>io.stave</groupId>
+  <parent>
+    <groupId>io.stave</groupId>
+    <artifactId>stave-parent</artifactId>
+    <version>0.7.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
   <artifactId>stave-jcache-tck</artifactId>
-  <version>0.7.0-SNAPSHOT</version>
+
+  <name>Stave JCache TCK</name>
 
   <properties>
-    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <jcache.version>1.1.1</jcache.version>
+    <maven.install.skip>true</maven.install.skip>
+    <!-- The TCK uses JUnit 4, which has no tags. -->
+    <groups/>
+    <excludedGroups/>
   </properties>
 
   <dependencies>
@@ -19,8 +28,6 @@
       <groupId>io.stave</groupId>
       <artifactId>stave</artifactId>
       <version>${project.version}</version>
-      <scope>system</scope>
-      <systemPath>${maven.multiModuleProjectDirectory}/target/stave-${project.version}-cli.jar</systemPath>
     </dependency>
     <dependency>
       <groupId>javax.cache</groupId>
@@ -67,16 +74,13 @@
     </testResources>
     <plugins>
       <plugin>
-        <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
-      </plugin>
-      <plugin>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <skipIfEmpty>true</skipIfEmpty>
+        </configuration>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.4</version>
         <configuration>
           <workingDirectory>${project.build.directory}</workingDirectory>
           <dependenciesToScan>

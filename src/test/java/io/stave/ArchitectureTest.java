@@ -39,9 +39,9 @@ import org.junit.jupiter.api.Test;
  * The layers, and what each may depend on.
  *
  * <pre>
- * server --&gt; adapters --&gt; API &lt;--&gt; engine
- *    |                     ^          ^
- *    +-----&gt; cli ----------+----------+
+ * adapters --&gt; API &lt;--&gt; engine
+ *               ^          ^
+ * cli ----------+----------+
  * </pre>
  *
  * API, adapters and engine make up the library jar. The crash test kit uses only the API, and nothing uses it.
@@ -53,13 +53,16 @@ class ArchitectureTest {
             resideInAnyPackage("io.stave.cache..", "io.stave.metrics..", "io.stave.spring..");
     private static final DescribedPredicate<JavaClass> ENGINE = resideInAPackage("io.stave.engine..");
     private static final DescribedPredicate<JavaClass> CLI = resideInAPackage("io.stave.cli..");
-    private static final DescribedPredicate<JavaClass> SERVER = resideInAPackage("io.stave.server..");
     private static final DescribedPredicate<JavaClass> CRASH_TEST = resideInAPackage("io.stave.crashtest..");
     private static final DescribedPredicate<JavaClass> LIBRARY =
             API.or(ADAPTERS).or(ENGINE);
 
     private static final DescribedPredicate<JavaClass> STAVE = belongToAnyOf(Stave.class);
     private static final DescribedPredicate<JavaClass> ENGINE_IO = resideInAPackage("io.stave.engine.io..");
+
+    static final DescribedPredicate<? super JavaClass> NEEDS_JVM_FLAGS =
+            nameMatching("org\\.agrona(\\..*)?\\.(UnsafeApi|BufferUtil|UnsafeBuffer|Expandable.*"
+                    + "|.*ArrayQueue|.*LinkedQueue|.*RingBuffer|MappedResizeableBuffer)");
 
     private static Path location;
     private static JavaClasses classes;
@@ -80,7 +83,6 @@ class ArchitectureTest {
         layers = layers.layer("adapters").definedBy(ADAPTERS);
         layers = layers.layer("engine").definedBy(ENGINE);
         layers = layers.layer("cli").definedBy(CLI);
-        layers = layers.layer("server").definedBy(SERVER);
         layers = layers.layer("crashtest").definedBy(CRASH_TEST);
 
         layers = layers.whereLayer("API").mayOnlyAccessLayers("engine");
@@ -92,7 +94,6 @@ class ArchitectureTest {
         layers.ensureAllClassesAreContainedInArchitecture().check(classes);
 
         forbid(API.and(not(STAVE)), ENGINE);
-        forbid(SERVER, ENGINE.and(not(ENGINE_IO.or(resideInAPackage("io.stave.engine.spi")))));
     }
 
     /** The one exception is {@code Stave.open}, which creates the engine. */
@@ -103,11 +104,6 @@ class ArchitectureTest {
                 .beFreeOfCycles()
                 .ignoreDependency(STAVE, ENGINE)
                 .check(classes);
-    }
-
-    @Test
-    void serverProtocolsReachTheStoreOnlyThroughTheService() {
-        forbid(resideInAnyPackage("io.stave.server.http..", "io.stave.server.redis.."), STAVE);
     }
 
     /** Fault injection replaces {@code engine.io}, and would miss any other file access. */
@@ -128,28 +124,17 @@ class ArchitectureTest {
     }
 
     @Test
-    void onlyTheServerOpensSockets() {
-        forbid(not(SERVER.or(CRASH_TEST)), nameMatching("java\\.net\\.URL")); // class loaders name their jars by URL
+    void nothingOpensSockets() {
+        forbid(not(CRASH_TEST), nameMatching("java\\.net\\.URL")); // class loaders name their jars by URL
         forbid(
-                not(SERVER),
+                LIBRARY.or(CLI).or(CRASH_TEST),
                 nameMatching("java\\.net\\.(.*Socket.*|.*URLConnection|http\\..*)"
                         + "|java\\.nio\\.channels\\..*(Socket|Datagram).*|javax\\.net\\..*"));
     }
 
     @Test
-    void libraryUsesNoDependencyOfCliOrServer() {
-        forbid(
-                LIBRARY,
-                resideInAnyPackage(
-                        "picocli..",
-                        "com.alipay..",
-                        "com.fasterxml..",
-                        "com.google..",
-                        "io.netty..",
-                        "io.prometheus..",
-                        "io.vertx..",
-                        "org.slf4j..",
-                        "software.amazon.."));
+    void libraryUsesNoDependencyOfTheCli() {
+        forbid(LIBRARY, resideInAnyPackage("picocli..", "com.fasterxml.."));
     }
 
     /** The library must load when these are absent. */
@@ -176,10 +161,7 @@ class ArchitectureTest {
 
     @Test
     void noAgronaClassThatNeedsJvmFlagsIsUsed() {
-        forbid(
-                LIBRARY.or(CLI).or(SERVER),
-                nameMatching("org\\.agrona(\\..*)?\\.(UnsafeApi|BufferUtil|UnsafeBuffer|Expandable.*"
-                        + "|.*ArrayQueue|.*LinkedQueue|.*RingBuffer|MappedResizeableBuffer)"));
+        forbid(LIBRARY.or(CLI), NEEDS_JVM_FLAGS);
     }
 
     /**

@@ -21,8 +21,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.Test;
 
 /** Checks the packaged jars that bundle third-party classes. */
 class RunnableJarsIT {
@@ -43,9 +42,13 @@ class RunnableJarsIT {
     /** {@code …/artifact/version/artifact-version.jar}, as in every Maven repository. */
     private static final Pattern LIBRARY = Pattern.compile(".*/([^/]+)/[^/]+/[^/]+\\.jar");
 
-    @ParameterizedTest
-    @ValueSource(strings = {"cli", "server"})
-    void jarsIncludeLicencesAndNoticesOfBundledLibraries(String kind) throws IOException {
+    @Test
+    void cliJarIncludesLicencesAndNoticesOfBundledLibraries() throws IOException {
+        assertIncludesLicences("cli");
+    }
+
+    /** Checks the jar with this classifier against the libraries on the class path. */
+    static void assertIncludesLicences(String kind) throws IOException {
         List<String> silent = new ArrayList<>();
         int libraries = 0;
         try (JarFile jar = new JarFile(newest(kind).toFile())) {
@@ -53,7 +56,7 @@ class RunnableJarsIT {
             assertTrue(carried.contains("META-INF/LICENSE"), "the jar lacks its own licence");
             for (String path : System.getProperty("java.class.path").split(File.pathSeparator)) {
                 Matcher library = LIBRARY.matcher(path);
-                if (!library.matches()) {
+                if (!library.matches() || Path.of(path).getFileName().toString().startsWith("stave-")) {
                     continue;
                 }
                 try (JarFile theirs = new JarFile(path)) {
@@ -71,8 +74,7 @@ class RunnableJarsIT {
                 }
             }
         }
-        assertEquals(
-                List.of(), silent, "these libraries have no licence file: add theirs to src/main/package/licences");
+        assertEquals(List.of(), silent, "these libraries have no licence file: add theirs to package/licences");
         assertTrue(libraries >= 3, "only " + libraries + " libraries were found");
     }
 

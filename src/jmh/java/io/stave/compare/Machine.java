@@ -36,7 +36,8 @@ final class Machine {
 
     /** Changes to the documentation do not count, because a run writes some. */
     private static String commit() throws InterruptedException {
-        String changes = said("git", "status", "--porcelain", "--", "pom.xml", "src/main", "src/jmh");
+        String changes = said(
+                "git", "status", "--porcelain", "--", "pom.xml", "src/pom.xml", "src/main", "src/server", "src/jmh");
         return said("git", "rev-parse", "--short", "HEAD") + (changes.equals("unknown") ? "" : " with local changes");
     }
 

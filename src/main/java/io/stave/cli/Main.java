@@ -180,6 +180,7 @@ public final class Main implements Runnable {
     static int run(Terminal terminal, List<Object> more, String... arguments) {
         Factory factory = new Factory(terminal);
         CommandLine commandLine = new CommandLine(new Main(), factory);
+        addServerPlaceholders(commandLine, arguments);
         // picocli applies a command's model transformer only in this constructor.
         commands(arguments).forEach(type -> commandLine.addSubcommand(new CommandLine(type, factory)));
         more.forEach(commandLine::addSubcommand);
@@ -257,6 +258,17 @@ public final class Main implements Runnable {
         Class<?> chosen = arguments.length == 0 ? null : COMMANDS.get(arguments[0]);
         boolean all = chosen == null || chosen.equals(CompletionCommand.class) || chosen.equals(HelpCommand.class);
         return all ? COMMANDS.values() : List.of(Objects.requireNonNull(chosen));
+    }
+
+    /** Lists the server's commands if they are absent. A completion script offers only what this jar can run. */
+    private static void addServerPlaceholders(CommandLine commandLine, String[] arguments) {
+        if (arguments.length == 0 || arguments[0].equals("help") || !COMMANDS.containsKey(arguments[0])) {
+            for (Map.Entry<String, String> command : ServerCommands.SUMMARIES) {
+                if (!COMMANDS.containsKey(command.getKey())) {
+                    commandLine.addSubcommand(ServerCommands.placeholder(command.getKey(), command.getValue()));
+                }
+            }
+        }
     }
 
     private static int fail(Terminal terminal, Exception failure) {

@@ -4,13 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.cli.terminal.Style;
-import io.stave.server.replica.local.StandaloneService;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
@@ -54,20 +52,6 @@ class CommandsTest {
 
     private static byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
-    }
-
-    @Test
-    void dataCommandsRejectAStoreOwnedByAServer() {
-        Path served = directory.resolve("served");
-        StandaloneService.open(served, Durability.OS, Map.of()).close();
-        for (CommandResult run : List.of(
-                CommandResult.of("put", served, "planet", "world"),
-                CommandResult.of("delete", served, "planet"),
-                CommandResult.of("get", served, "planet"))) {
-            assertEquals(1, run.code());
-            assertTrue(run.err().contains("belongs to a server"), run.err());
-        }
-        assertEquals(0, CommandResult.of("merge", served).code());
     }
 
     @Test

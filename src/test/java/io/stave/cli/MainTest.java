@@ -42,6 +42,16 @@ class MainTest {
         assertEquals("", err());
     }
 
+    @Test
+    void serverCommandsAreListedAndSuggestedButSayWhereToFindThem() {
+        assertTrue(CommandResult.of("--help").out().contains("Serve a store"));
+        assertTrue(CommandResult.of("srve").err().contains("did you mean serve"));
+        for (CommandResult run : List.of(CommandResult.of("serve", "--data", "x"), CommandResult.of("help", "serve"))) {
+            assertEquals(2, run.code());
+            assertTrue(run.err().contains("server jar"), run.err());
+        }
+    }
+
     /** Commands are looked up by their annotated name. */
     @Test
     void commandTableMatchesAnnotatedNames() {

@@ -74,7 +74,7 @@ class CrashTestJarsIT {
     }
 
     private static String jar(String classifier) {
-        String version = Pages.text(Pages.root().resolve("pom.xml")).replaceFirst("(?s).*?<version>(.*?)<.*", "$1");
+        String version = Pages.version();
         Path jar = Pages.root()
                 .resolve("target/stave-" + version + classifier + ".jar")
                 .toAbsolutePath();

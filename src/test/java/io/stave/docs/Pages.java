@@ -24,7 +24,7 @@ final class Pages {
     private static final Pattern FENCE = Pattern.compile("^```(.*)$");
     private static final Pattern INLINE_CODE = Pattern.compile("`([^`]+)`");
 
-    private static final Pattern VERSION = Pattern.compile("<artifactId>stave</artifactId>\\s*<version>([^<]+)");
+    private static final Pattern VERSION = Pattern.compile("<artifactId>stave-parent</artifactId>\\s*<version>([^<]+)");
 
     private Pages() {}
 

@@ -205,7 +205,12 @@ class PagesTest {
             return words.length > 1 && words[0].equals("./stave") ? subcommandProblem(words[1]) : "";
         }
         for (int i = 1; i < words.length; i++) {
-            String problem = words[i].startsWith("-") ? optionProblem(words[i]) : goalProblem(words[i]);
+            String problem;
+            if (words[i - 1].equals("-f")) {
+                problem = buildProblem(words[i]);
+            } else {
+                problem = words[i].startsWith("-") ? optionProblem(words[i]) : goalProblem(words[i]);
+            }
             if (!problem.isEmpty()) {
                 return problem;
             }
@@ -221,7 +226,14 @@ class PagesTest {
         return known ? "" : "no subcommand " + word;
     }
 
+    private static String buildProblem(String directory) {
+        return Files.exists(Pages.root().resolve(directory).resolve("pom.xml")) ? "" : "no build in " + directory;
+    }
+
     private static String optionProblem(String option) {
+        if (option.startsWith("-Donly=")) {
+            return buildProblem(option.replace("-Donly=", "src/"));
+        }
         Matcher test =
                 Pattern.compile("-D(?:test|campaign)='?([A-Za-z]+)(?:#.*)?").matcher(option);
         boolean known = !test.matches()

@@ -26,7 +26,7 @@ class TestSelectionTest {
              10 engine.log.LogTest
              10 engine.merge.MergeTest
              10 @step
-            paths ^src/main/java/io/stave/server/
+            paths ^src/server/main/
              10 server.HttpTest
              10 server.RedisTest
             """;
@@ -49,7 +49,7 @@ class TestSelectionTest {
     @Test
     void changedTestComesFirstAndThenItsPackage() throws Exception {
         String changed =
-                "src/main/java/io/stave/engine/merge/Merger.java\nsrc/test/java/io/stave/server/RedisTest.java";
+                "src/main/java/io/stave/engine/merge/Merger.java\nsrc/server/test/java/io/stave/server/RedisTest.java";
         assertEquals(
                 List.of("server.RedisTest", "engine.merge.MergeTest"),
                 select(40, "commit", changed).subList(0, 2));

@@ -19,8 +19,6 @@ import java.util.regex.Pattern;
  */
 record Mutant(String name, String upholds, List<Edit> edits, List<String> tests, boolean often) {
 
-    private static final Path SOURCES = Path.of("src", "main", "java");
-
     /** A comment, a string or character literal, a word, or any other character. */
     private static final Pattern TOKEN =
             Pattern.compile("//.*|(?s:/\\*.*?\\*/)|\"(?:\\\\.|[^\"\\\\\n])*+\"|'(?:\\\\.|[^'\\\\\n])++'|\\w+|\\S");
@@ -34,7 +32,7 @@ record Mutant(String name, String upholds, List<Edit> edits, List<String> tests,
      * Replaces one passage of a file. If the passage does not occur verbatim, whitespace and comments are ignored, so
      * that reformatting does not invalidate the lists.
      *
-     * @param source the file below {@code src/main/java}
+     * @param source the file below the source root of the store or the server
      * @param original the passage, which must occur exactly once
      * @param replacement may be empty
      */
@@ -92,7 +90,8 @@ record Mutant(String name, String upholds, List<Edit> edits, List<String> tests,
         }
 
         private String text() throws IOException {
-            return Files.readString(SOURCES.resolve(source));
+            String build = source.startsWith("io/stave/server/") ? "src/server" : "src";
+            return Files.readString(Path.of(build, "main", "java", source));
         }
     }
 

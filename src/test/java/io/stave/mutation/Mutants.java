@@ -27,34 +27,21 @@ import java.util.List;
  * <p>Outside the code, lines that start with {@code #} are comments. Mutants without {@code tried} are run before a
  * release. A further {@code in}, {@code replace} and {@code with} edit a second file.
  *
- * <p>The list of {@link SeededBugs} has the same format, with {@code breaks} naming a guarantee. There, {@code detected
- * by} names only simulations, because the full cluster tests are expected to find these bugs.
+ * <p>The server's list of seeded bugs has the same format, with {@code breaks} naming a guarantee. There,
+ * {@code detected by} names only simulations, because the full cluster tests are expected to find these bugs.
  */
 final class Mutants {
 
-    private static final List<String> LISTS = List.of("engine", "service", "cluster", "server", "backup");
     private static final String IN = "in: ";
     private static final String END = "----";
 
     private Mutants() {}
 
-    static List<Mutant> all() {
-        List<Mutant> mutants = new ArrayList<>();
-        LISTS.forEach(list -> mutants.addAll(read(list + ".txt")));
-        return mutants;
+    static List<Mutant> engine() {
+        return read("engine.txt");
     }
 
-    /** The bugs for full cluster tests; see {@link SeededBugs}. */
-    static List<Mutant> seeded() {
-        return read("seeded.txt");
-    }
-
-    /** Mutants that the cluster simulations must detect, see {@link SimulationMutationCheck}. */
-    static List<Mutant> simulated() {
-        return read("simulated.txt");
-    }
-
-    private static List<Mutant> read(String list) {
+    static List<Mutant> read(String list) {
         List<Mutant> mutants = new ArrayList<>();
         List<String> entry = new ArrayList<>();
         for (String line : lines(list)) {

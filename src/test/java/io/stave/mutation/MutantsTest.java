@@ -10,20 +10,19 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the lists of mutants and seeded bugs match the source. {@link MutationCheck} runs them. */
+/** Checks that the lists of mutants match the source. {@link MutationCheck} runs them. */
 class MutantsTest {
 
-    private static final List<Mutant> MUTANTS = Stream.of(Mutants.all(), Mutants.seeded(), Mutants.simulated())
-            .flatMap(List::stream)
-            .toList();
+    List<Mutant> mutants() {
+        return Mutants.engine();
+    }
 
     @Test
     void everyMutationMatchesExactlyOnePlaceInTheSource() throws IOException {
         List<String> wrong = new ArrayList<>();
-        for (Mutant mutant : MUTANTS) {
+        for (Mutant mutant : mutants()) {
             for (Mutant.Edit edit : mutant.edits()) {
                 assertNotEquals(edit.original(), edit.replacement(), mutant::name);
                 if (edit.occurrences() != 1) {
@@ -44,6 +43,6 @@ class MutantsTest {
     @Test
     void noMutantIsListedTwice() {
         Set<String> names = new HashSet<>();
-        MUTANTS.forEach(mutant -> assertTrue(names.add(mutant.name()), mutant::name));
+        mutants().forEach(mutant -> assertTrue(names.add(mutant.name()), mutant::name));
     }
 }

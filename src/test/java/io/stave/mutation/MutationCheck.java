@@ -35,10 +35,14 @@ class MutationCheck {
     @TempDir
     Path scratch;
 
-    private final Map<String, String> testsBySimpleName = testsBySimpleName();
+    private final Map<String, String> testsBySimpleName = testsBySimpleName(testSources());
 
-    private static Map<String, String> testsBySimpleName() {
-        Path tests = Path.of("src", "test", "java");
+    /** The source root of the tests that the mutants name. */
+    Path testSources() {
+        return Path.of("src", "test", "java");
+    }
+
+    private static Map<String, String> testsBySimpleName(Path tests) {
         try (Stream<Path> files = Files.walk(tests)) {
             return files.map(file -> tests.relativize(file).toString())
                     .filter(file -> file.endsWith(".java"))
@@ -58,7 +62,7 @@ class MutationCheck {
 
     /** Returns all candidate mutants. */
     List<Mutant> mutants() {
-        return Mutants.all();
+        return Mutants.engine();
     }
 
     /** Whether a mutant is selected for this run. */

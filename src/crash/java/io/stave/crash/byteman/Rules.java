@@ -1,10 +1,11 @@
 package io.stave.crash.byteman;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.stave.crashtest.runner.Byteman;
 import io.stave.crashtest.runner.Rule;
 import io.stave.crashtest.runner.RuleSet;
 import java.io.IOException;
-import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,14 +23,19 @@ public final class Rules {
     /** The scripts directly in this directory make up the library's suite. */
     private static final Path SUITE = Path.of("src/crash/resources/io/stave/crash");
 
-    private static final Path CLUSTER = SUITE.resolve("cluster");
-
     private Rules() {}
 
-    /** The rules of every {@code .btm} file under {@code src}. */
+    /** The rules of the suite, the planted bugs and the crash test kit. */
     static List<Rule> all() throws IOException {
+        List<Rule> rules = new ArrayList<>(under(Path.of("src/crash")));
+        rules.addAll(under(Path.of("src/main")));
+        return new RuleSet(rules).all();
+    }
+
+    /** The rules of every {@code .btm} file under a directory. */
+    public static List<Rule> under(Path directory) throws IOException {
         List<Rule> rules = new ArrayList<>();
-        try (Stream<Path> files = Files.walk(Path.of("src"))) {
+        try (Stream<Path> files = Files.walk(directory)) {
             for (Path script : files.filter(file -> file.toString().endsWith(".btm"))
                     .sorted()
                     .toList()) {
@@ -45,23 +51,15 @@ public final class Rules {
                 .toList();
     }
 
-    static List<Rule> cluster() throws IOException {
-        return all().stream().filter(rule -> rule.script().startsWith(CLUSTER)).toList();
-    }
-
-    /** JVM options that load the cluster rules whose names start with {@code prefix}. */
-    public static List<String> clusterOptions(String prefix, Path scratch) throws IOException, URISyntaxException {
-        String script = cluster().stream()
-                .filter(rule -> rule.name().startsWith(prefix))
-                .map(Rule::text)
-                .collect(Collectors.joining());
-        if (script.isEmpty()) {
-            throw new IllegalArgumentException("no cluster rule starts with '" + prefix + "'");
-        }
-        return Byteman.agentOptions(script, scratch);
-    }
-
     static Map<Rule, String> typeErrors(List<Rule> rules) throws IOException, InterruptedException {
         return Byteman.typeErrors(rules, System.getProperty("java.class.path"));
+    }
+
+    /** Fails unless every rule compiles and matches code. */
+    public static void assertWellTyped(List<Rule> rules) throws IOException, InterruptedException {
+        String errors = typeErrors(rules).entrySet().stream()
+                .map(error -> "Rule '" + error.getKey().name() + "': " + error.getValue())
+                .collect(Collectors.joining("\n"));
+        assertTrue(errors.isEmpty(), errors);
     }
 }

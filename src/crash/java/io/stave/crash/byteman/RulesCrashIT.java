@@ -10,7 +10,6 @@ import io.stave.crashtest.runner.Scratch;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -22,10 +21,7 @@ class RulesCrashIT {
 
     @Test
     void everyBytemanRuleCompilesAndMatchesCode() throws Exception {
-        String errors = Rules.typeErrors(Rules.all()).entrySet().stream()
-                .map(error -> "Rule '" + error.getKey().name() + "': " + error.getValue())
-                .collect(Collectors.joining("\n"));
-        assertTrue(errors.isEmpty(), errors);
+        Rules.assertWellTyped(Rules.all());
     }
 
     @Tag("long")
@@ -77,14 +73,6 @@ class RulesCrashIT {
             return SuiteRunner.run(plan.experiments().get(0), scratch, 1);
         } finally {
             scratch.delete();
-        }
-    }
-
-    @Test
-    void everyClusterRuleIsLoadedBySomeScenario() throws Exception {
-        assertFalse(Rules.cluster().isEmpty());
-        for (Rule rule : Rules.cluster()) {
-            assertTrue(rule.name().matches("(bug|fault|step): .*"), "no test loads the rule '" + rule.name() + "'");
         }
     }
 }

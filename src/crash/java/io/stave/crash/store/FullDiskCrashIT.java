@@ -1,13 +1,11 @@
 package io.stave.crash.store;
 
 import io.stave.TestDepth;
-import io.stave.crash.cluster.FullCluster;
 import io.stave.crash.support.Namespace;
 import io.stave.crashtest.runner.Scratch;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -54,18 +52,6 @@ class FullDiskCrashIT {
                 policy,
                 longestValue,
                 String.valueOf(seed),
-                scratch.path().toString());
-        scratch.delete();
-    }
-
-    /** A leader rejects puts before the disk is so full that the nodes would have to stop. */
-    @Test
-    void clusterRejectsPutsBeforeDiskIsFullAndResumesAfterDeletes() throws Exception {
-        Scratch scratch = Scratch.create("full-cluster");
-        Namespace.run(
-                FullCluster.class,
-                TIMEOUT,
-                List.of("mount", "umount"),
                 scratch.path().toString());
         scratch.delete();
     }

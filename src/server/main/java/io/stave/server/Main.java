@@ -31,16 +31,22 @@ public final class Main {
         if (arguments.length > 0 && arguments[0].equals("serve")) {
             prepareLog(System.getProperties());
         }
+        Map<String, Class<?>> commands = commands();
+        if (arguments.length > 0 && arguments[0].equals("import") && RedisImportCommand.matches(arguments)) {
+            commands.put("import", RedisImportCommand.class);
+        }
+        io.stave.cli.Main.main(arguments, commands);
+    }
+
+    /** Returns the commands that the server adds to the CLI. */
+    static Map<String, Class<?>> commands() {
         Map<String, Class<?>> commands = new LinkedHashMap<>();
         commands.put("serve", ServeCommand.class);
         commands.put("token", TokenCommand.class);
         commands.put("cluster", ClusterCommand.class);
         commands.put("backup", BackupCommand.class);
         commands.put("follow", FollowCommand.class);
-        if (arguments.length > 0 && arguments[0].equals("import") && RedisImportCommand.matches(arguments)) {
-            commands.put("import", RedisImportCommand.class);
-        }
-        io.stave.cli.Main.main(arguments, commands);
+        return commands;
     }
 
     /**

@@ -81,7 +81,7 @@ class ManifestsTest {
     }
 
     private static String text(String name) {
-        return Pages.text(Pages.root().resolve(Path.of("src/main/package/kubernetes", name + ".yaml")));
+        return Pages.text(Pages.root().resolve(Path.of("src/server/package/kubernetes", name + ".yaml")));
     }
 
     private static boolean isThere(String type) {

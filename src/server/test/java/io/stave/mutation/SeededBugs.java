@@ -15,12 +15,12 @@ public final class SeededBugs {
 
     /** {@return the names of all seeded bugs} */
     public static List<String> names() {
-        return Mutants.seeded().stream().map(Mutant::name).toList();
+        return ServerMutants.seeded().stream().map(Mutant::name).toList();
     }
 
     /** {@return the names of the bugs that only tests with real nodes can detect} */
     public static List<String> missedBySimulations() {
-        return Mutants.seeded().stream()
+        return ServerMutants.seeded().stream()
                 .filter(bug -> bug.tests().isEmpty())
                 .map(Mutant::name)
                 .toList();
@@ -33,7 +33,7 @@ public final class SeededBugs {
      * @throws IllegalArgumentException if there is no such bug
      */
     public static void compile(String name, Path into) {
-        Mutant bug = Mutants.seeded().stream()
+        Mutant bug = ServerMutants.seeded().stream()
                 .filter(one -> one.name().equals(name))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("unknown bug '" + name + "'"));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.util.internal.MacAddressUtil;
+import io.stave.cli.CommandResult;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -16,8 +17,26 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine.Command;
 
 class MainTest {
+
+    @Test
+    void helpWithoutTheServerListsItsCommandsFirst() {
+        List<String> expected = new ArrayList<>();
+        Main.commands()
+                .forEach((name, type) -> expected.add(
+                        name + " " + type.getAnnotation(Command.class).header()[0]));
+        List<String> listed = CommandResult.of("--help")
+                .out()
+                .lines()
+                .dropWhile(line -> !line.equals("Commands:"))
+                .skip(1)
+                .map(line -> line.strip().replaceFirst(" +", " "))
+                .takeWhile(line -> !line.startsWith("get "))
+                .toList();
+        assertEquals(expected, listed);
+    }
 
     /** Netty logs a warning both for a missing network card and for a machine id that it cannot parse. */
     @Test

@@ -23,7 +23,7 @@ final class CheckedCluster implements AutoCloseable {
      * Starts the cluster and its clients.
      *
      * @param directory created here, and deleted afterwards unless a violation was found
-     * @param rules the nodes' Byteman rules, as returned by {@code Rules.clusterOptions}
+     * @param rules the nodes' Byteman rules, as returned by {@code ClusterRules.options}
      * @param release the class path that the nodes run
      * @param clock the first node's clock offset in milliseconds
      * @param drift how fast that clock gains, in thousandths, from the node's first start

@@ -1,6 +1,5 @@
 package io.stave.crash.cluster;
 
-import io.stave.crash.byteman.Rules;
 import io.stave.crash.support.Namespace;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -80,7 +79,7 @@ public final class ClusterScenario {
         if (steady > 0) {
             options.addAll(List.of("-Xmx512m", "-XX:TieredStopAtLevel=4")); // as in production
         } else {
-            options.addAll(Rules.clusterOptions(rules, directory));
+            options.addAll(ClusterRules.options(rules, directory));
         }
         String release = settings.getOrDefault("release", System.getProperty("java.class.path"));
         try (TestCluster cluster = new TestCluster(directory, isolated, options, release);

@@ -29,7 +29,7 @@ import java.util.concurrent.CompletionException;
  * Fills a cluster's disk until puts are rejected, deletes all keys, and writes again. The three nodes share a volume so
  * that they run out of space together. Runs in a {@link io.stave.crash.support.Namespace}.
  */
-public final class FullCluster {
+final class FullCluster {
 
     private static final int NODES = 3;
     private static final long VOLUME_BYTES = 1L << 30;

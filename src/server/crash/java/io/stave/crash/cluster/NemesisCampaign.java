@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Fault injection campaigns, run on demand and not by the build: {@code mvn verify
+ * Fault injection campaigns, run on demand and not by the build: {@code mvn -f src verify -Donly=server
  * -Dcampaign=NemesisCampaign#nothing*}. One kind injects overlapping random faults from a seed. The other interrupts
  * each step of each procedure.
  *

@@ -1,6 +1,5 @@
 package io.stave.crash.cluster;
 
-import io.stave.crash.byteman.Rules;
 import io.stave.crash.cluster.TestCluster.NodeEvent;
 import io.stave.crash.support.Namespace;
 import java.io.IOException;
@@ -67,7 +66,7 @@ public final class NemesisScenario {
         Path directory = Path.of(settings.get("directory"));
         SplittableRandom random = new SplittableRandom(Long.parseLong(settings.get("seed")));
         String given = settings.get("schedule");
-        List<String> rules = Rules.clusterOptions("fault", directory);
+        List<String> rules = ClusterRules.options("fault", directory);
         boolean survived;
         do {
             schedule = given != null

@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests the manifests in {@code src/main/package/kubernetes} under simulated Kubernetes pod events. */
+/** Tests the manifests in {@code src/server/package/kubernetes} under simulated Kubernetes pod events. */
 @Tag("long")
 class PodsCrashIT {
 

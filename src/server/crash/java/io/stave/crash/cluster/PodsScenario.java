@@ -36,7 +36,7 @@ import org.yaml.snakeyaml.Yaml;
  */
 public final class PodsScenario {
 
-    private static final Path MANIFESTS = Path.of("src/main/package/kubernetes");
+    private static final Path MANIFESTS = Path.of("src/server/package/kubernetes");
     private static final String SERVER = "server.yaml";
     private static final String CLUSTER = "cluster.yaml";
     private static final String RESTORE = "restore.yaml";

@@ -4,7 +4,6 @@ import static io.stave.crash.cluster.TestCluster.NO_NODE;
 import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 
-import io.stave.crash.byteman.Rules;
 import io.stave.crash.cluster.Procedure.Run;
 import io.stave.crash.cluster.StepMonitor.Held;
 import io.stave.crash.support.Namespace;
@@ -114,7 +113,7 @@ public final class ProcedureScenario {
 
     private int run() throws Exception {
         Path directory = Path.of(settings.get("directory"));
-        List<String> rules = Rules.clusterOptions("step", directory);
+        List<String> rules = ClusterRules.options("step", directory);
         String release = settings.getOrDefault("release", System.getProperty("java.class.path"));
         boolean survived;
         do {

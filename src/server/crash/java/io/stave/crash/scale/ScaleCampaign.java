@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that a client's longest wait does not grow with the data. Run on demand and not by the build: {@code mvn
- * verify -Dcampaign=ScaleCampaign}.
+ * Checks that a client's longest wait does not grow with the data. Run on demand and not by the build: {@code mvn -f
+ * src verify -Donly=server -Dcampaign=ScaleCampaign}.
  *
  * <p>{@code -Dstave.scale.keys=} lists the key counts, smallest first, {@code -Dstave.scale.bytes=} sets the value
  * size, and {@code -Dstave.crash.release=} names a server jar to run instead of this build.

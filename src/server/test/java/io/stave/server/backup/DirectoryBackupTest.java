@@ -42,9 +42,9 @@ import org.junit.jupiter.api.Test;
 class DirectoryBackupTest extends BackupContract {
 
     /** Written by the first release. Every later release must be able to read it. */
-    private static final Path RELEASED = Path.of("src/test/resources/io/stave/server/backup/format-1");
+    private static final Path RELEASED = Path.of("src/server/test/resources/io/stave/server/backup/format-1");
 
-    private static final Path SHARDS = Path.of("src/test/resources/io/stave/server/backup/format-1-shards.zip");
+    private static final Path SHARDS = Path.of("src/server/test/resources/io/stave/server/backup/format-1-shards.zip");
     private static final int KEYS = 8;
 
     @Override

@@ -142,7 +142,8 @@ class SettingsTest {
     /** Each line of the packaged file is a default or an example, and must work when uncommented. */
     @Test
     void packagedConfigFileListsEverySetting() throws IOException {
-        String lines = Files.readString(Path.of("src/main/package/stave.conf")).replaceAll("(?m)^#(?=[a-z-]+ = )", "");
+        String lines =
+                Files.readString(Path.of("src/server/package/stave.conf")).replaceAll("(?m)^#(?=[a-z-]+ = )", "");
         assertEquals(
                 10_000, settings(Map.of("STAVE_CONFIG", file(lines).toString())).maxConnections());
         Properties named = new Properties();

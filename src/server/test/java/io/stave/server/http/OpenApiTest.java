@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 class OpenApiTest {
 
     private static final HttpClient CLIENT = HttpClient.newHttpClient();
-    private static final Path SOURCES = Path.of("src/main/java/io/stave/server/http");
+    private static final Path SOURCES = Path.of("src/server/main/java/io/stave/server/http");
     private static final Set<String> METHODS = Set.of("get", "head", "put", "post", "delete");
 
     /** Headers that belong to HTTP itself or that only browsers use. */

@@ -37,13 +37,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks the files in {@code src/main/package/monitoring} against the metrics of a node with TLS and backups. */
+/** Checks the files in {@code src/server/package/monitoring} against the metrics of a node with TLS and backups. */
 @Tag("long")
 @Timeout(300)
 class MonitoringTest {
 
     private static final Path MONITORING =
-            Path.of("src/main/package/monitoring").toAbsolutePath();
+            Path.of("src/server/package/monitoring").toAbsolutePath();
 
     /** Longer than any alert's {@code for} duration. Prometheus evaluates the rules this long after the epoch. */
     private static final int HOURS = 3;
