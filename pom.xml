@@ -330,6 +330,13 @@
           <version>${spring-boot.version}</version>
           <scope>test</scope>
         </dependency>
+        <!-- For an example of the guide. -->
+        <dependency>
+          <groupId>com.google.protobuf</groupId>
+          <artifactId>protobuf-javalite</artifactId>
+          <version>3.25.5</version>
+          <scope>test</scope>
+        </dependency>
         <dependency>
           <groupId>org.assertj</groupId>
           <artifactId>assertj-core</artifactId>

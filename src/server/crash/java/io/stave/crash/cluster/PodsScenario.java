@@ -6,7 +6,7 @@ import io.stave.crash.support.Namespace;
 import io.stave.crash.support.TestNetwork;
 import io.stave.crashtest.runner.Scratch;
 import io.stave.server.Main;
-import io.stave.server.run.Server;
+import io.stave.server.lifecycle.Server;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -2,9 +2,9 @@ package io.stave.crash.cluster;
 
 import io.stave.crash.cluster.TestCluster.NodeEvent;
 import io.stave.crash.support.ServerConnection.Request;
-import io.stave.server.util.AccessControl;
-import io.stave.server.util.Grant;
-import io.stave.server.util.Grant.Right;
+import io.stave.server.access.AccessControl;
+import io.stave.server.access.Grant;
+import io.stave.server.access.Grant.Right;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -1,12 +1,12 @@
-package io.stave.server.util;
+package io.stave.server.access;
 
 import io.stave.engine.io.DurableFiles;
+import io.stave.server.access.Grant.Right;
 import io.stave.server.backup.TextFile;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.util.Grant.Right;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

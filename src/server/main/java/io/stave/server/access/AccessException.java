@@ -1,4 +1,4 @@
-package io.stave.server.util;
+package io.stave.server.access;
 
 /** Thrown when a request is not authenticated or not authorized. */
 public final class AccessException extends RuntimeException {

@@ -1,4 +1,4 @@
-package io.stave.server.util;
+package io.stave.server.access;
 
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.service.Command.Put;

@@ -1,7 +1,5 @@
-/**
- * The checks that every protocol applies before executing a request: access control, rate limits and the memory budget.
- */
+/** Access control: tokens, their permissions, and their replication in a cluster. */
 @NullMarked
-package io.stave.server.util;
+package io.stave.server.access;
 
 import org.jspecify.annotations.NullMarked;

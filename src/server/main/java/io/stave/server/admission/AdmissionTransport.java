@@ -9,7 +9,6 @@ import io.netty.channel.ServerChannel;
 import io.netty.channel.ServerChannelRecvByteBufAllocator;
 import io.netty.channel.socket.DatagramChannel;
 import io.netty.channel.socket.InternetProtocolFamily;
-import io.stave.server.util.BoundedReadAllocator;
 import io.vertx.core.transport.Transport;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package io.stave.server.util;
+package io.stave.server.admission;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;

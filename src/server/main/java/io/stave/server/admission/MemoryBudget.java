@@ -1,6 +1,6 @@
-package io.stave.server.util;
+package io.stave.server.admission;
 
-import io.stave.server.runtime.HeapBudget;
+import io.stave.server.jvm.HeapBudget;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;

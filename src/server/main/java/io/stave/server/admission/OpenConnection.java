@@ -4,7 +4,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
-import io.stave.server.util.ProbeSlot;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

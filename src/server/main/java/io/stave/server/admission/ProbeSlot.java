@@ -1,4 +1,4 @@
-package io.stave.server.util;
+package io.stave.server.admission;
 
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;

@@ -1,4 +1,4 @@
-package io.stave.server.util;
+package io.stave.server.admission;
 
 import io.stave.server.service.Namespace;
 import io.stave.server.service.ServiceException;

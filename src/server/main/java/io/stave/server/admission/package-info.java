@@ -1,4 +1,7 @@
-/** Admission control: which connections the server accepts, and which it closes when slots or memory run out. */
+/**
+ * Admission control: the limits on connections, request rates and memory, and which connections are closed when slots
+ * or memory run out.
+ */
 @NullMarked
 package io.stave.server.admission;
 

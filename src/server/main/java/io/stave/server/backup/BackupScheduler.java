@@ -3,7 +3,7 @@ package io.stave.server.backup;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.stave.server.backup.BackupException.Reason;
-import io.stave.server.runtime.DaemonThreads;
+import io.stave.server.jvm.DaemonThreads;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;

@@ -13,7 +13,7 @@ import io.stave.server.backup.BackupException.Reason;
 import io.stave.server.backup.BackupRestorer;
 import io.stave.server.backup.BackupVerifier;
 import io.stave.server.backup.Repository;
-import io.stave.server.run.CheckpointSocket;
+import io.stave.server.lifecycle.CheckpointSocket;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package io.stave.server.commands;
 
 import io.stave.StaveException;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.server.run.Server;
+import io.stave.server.lifecycle.Server;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,6 @@
 package io.stave.server.commands;
 
-import io.stave.server.runtime.DaemonThreads;
+import io.stave.server.jvm.DaemonThreads;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

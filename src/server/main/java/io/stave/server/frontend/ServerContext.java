@@ -1,6 +1,9 @@
-package io.stave.server.util;
+package io.stave.server.frontend;
 
 import io.stave.StoreHealth;
+import io.stave.server.access.AccessControl;
+import io.stave.server.admission.MemoryBudget;
+import io.stave.server.admission.RateLimits;
 import io.stave.server.metrics.RequestMetrics;
 import io.stave.server.service.KeyValueService;
 import java.util.ArrayList;

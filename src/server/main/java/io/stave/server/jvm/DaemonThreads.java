@@ -1,4 +1,4 @@
-package io.stave.server.runtime;
+package io.stave.server.jvm;
 
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;

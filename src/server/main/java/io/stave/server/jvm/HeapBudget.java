@@ -1,4 +1,4 @@
-package io.stave.server.runtime;
+package io.stave.server.jvm;
 
 /**
  * Every limit of the server that scales with the heap: a fraction of it, clamped to a range.

@@ -1,4 +1,4 @@
-package io.stave.server.run;
+package io.stave.server.lifecycle;
 
 import io.stave.server.backup.BackupCreator;
 import io.stave.server.backup.BackupException;
@@ -7,7 +7,7 @@ import io.stave.server.backup.BackupSource;
 import io.stave.server.backup.Checkpoint;
 import io.stave.server.backup.ProgressCallback;
 import io.stave.server.backup.Repository;
-import io.stave.server.runtime.DaemonThreads;
+import io.stave.server.jvm.DaemonThreads;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

@@ -1,6 +1,6 @@
-package io.stave.server.run;
+package io.stave.server.lifecycle;
 
-import io.stave.server.util.AccessControl;
+import io.stave.server.access.AccessControl;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;

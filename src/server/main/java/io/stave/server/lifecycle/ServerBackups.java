@@ -1,4 +1,4 @@
-package io.stave.server.run;
+package io.stave.server.lifecycle;
 
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;

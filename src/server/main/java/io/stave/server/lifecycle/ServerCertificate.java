@@ -1,4 +1,4 @@
-package io.stave.server.run;
+package io.stave.server.lifecycle;
 
 import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;

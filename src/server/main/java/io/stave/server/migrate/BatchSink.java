@@ -4,7 +4,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.stave.cli.common.Json;
 import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
-import io.stave.server.runtime.DaemonThreads;
+import io.stave.server.jvm.DaemonThreads;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package io.stave.server.redis;
 
+import io.stave.server.admission.MemoryBudget.Share;
 import io.stave.server.service.Condition;
 import io.stave.server.service.KeyValueService.Upload;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
-import io.stave.server.util.MemoryBudget.Share;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

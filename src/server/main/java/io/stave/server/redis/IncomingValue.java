@@ -1,5 +1,8 @@
 package io.stave.server.redis;
 
+import io.stave.server.access.AccessException;
+import io.stave.server.access.Grant.Right;
+import io.stave.server.admission.MemoryBudget.Share;
 import io.stave.server.redis.resp.CommandArgs;
 import io.stave.server.redis.resp.Reply;
 import io.stave.server.redis.resp.ReplyException;
@@ -9,9 +12,6 @@ import io.stave.server.service.Condition;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceTransaction.Outcome;
-import io.stave.server.util.AccessException;
-import io.stave.server.util.Grant.Right;
-import io.stave.server.util.MemoryBudget.Share;
 import org.jspecify.annotations.Nullable;
 
 /**

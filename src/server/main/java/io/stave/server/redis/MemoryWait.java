@@ -1,6 +1,6 @@
 package io.stave.server.redis;
 
-import io.stave.server.util.MemoryBudget;
+import io.stave.server.admission.MemoryBudget;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 

@@ -1,6 +1,6 @@
 package io.stave.server.redis;
 
-import io.stave.server.util.MemoryBudget;
+import io.stave.server.admission.MemoryBudget;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;

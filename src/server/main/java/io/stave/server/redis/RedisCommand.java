@@ -1,10 +1,10 @@
 package io.stave.server.redis;
 
+import io.stave.server.access.Grant.Right;
 import io.stave.server.metrics.RequestMetrics;
 import io.stave.server.metrics.RequestMetrics.Kind;
 import io.stave.server.redis.resp.CommandArgs;
 import io.stave.server.redis.resp.ReplyException;
-import io.stave.server.util.Grant.Right;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 

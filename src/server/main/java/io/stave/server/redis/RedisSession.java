@@ -1,5 +1,9 @@
 package io.stave.server.redis;
 
+import io.stave.server.access.AccessException;
+import io.stave.server.access.Grant;
+import io.stave.server.access.Grant.Right;
+import io.stave.server.frontend.ServerContext;
 import io.stave.server.metrics.HotKeys;
 import io.stave.server.redis.KeyVersions.KeyVersion;
 import io.stave.server.redis.RedisCommand.Group;
@@ -18,10 +22,6 @@ import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
 import io.stave.server.service.Value;
-import io.stave.server.util.AccessException;
-import io.stave.server.util.Grant;
-import io.stave.server.util.Grant.Right;
-import io.stave.server.util.ServerContext;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,9 @@
 package io.stave.server.redis;
 
 import io.netty.channel.ChannelHandlerContext;
+import io.stave.server.admission.MemoryBudget;
+import io.stave.server.admission.MemoryBudget.Share;
+import io.stave.server.frontend.ServerContext;
 import io.stave.server.redis.channels.Subscriber;
 import io.stave.server.redis.resp.Reply;
 import io.stave.server.redis.resp.ReplySender;
@@ -12,9 +15,6 @@ import io.stave.server.service.Procedure;
 import io.stave.server.service.PubSubMessage;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
-import io.stave.server.util.MemoryBudget;
-import io.stave.server.util.MemoryBudget.Share;
-import io.stave.server.util.ServerContext;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;

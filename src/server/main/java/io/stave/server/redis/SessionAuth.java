@@ -1,13 +1,13 @@
 package io.stave.server.redis;
 
+import io.stave.server.access.AccessControl;
+import io.stave.server.access.AccessException;
+import io.stave.server.access.Grant;
+import io.stave.server.access.Grant.Right;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.PubSubMessage;
 import io.stave.server.service.ServiceException;
-import io.stave.server.util.AccessControl;
-import io.stave.server.util.AccessException;
-import io.stave.server.util.Grant;
-import io.stave.server.util.Grant.Right;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

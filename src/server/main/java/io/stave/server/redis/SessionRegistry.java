@@ -1,6 +1,6 @@
 package io.stave.server.redis;
 
-import io.stave.server.runtime.HeapBudget;
+import io.stave.server.jvm.HeapBudget;
 import io.stave.server.service.Namespace;
 import io.vertx.core.Vertx;
 import io.vertx.core.shareddata.Shareable;

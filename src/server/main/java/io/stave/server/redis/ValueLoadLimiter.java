@@ -1,10 +1,10 @@
 package io.stave.server.redis;
 
-import io.stave.server.runtime.HeapBudget;
+import io.stave.server.admission.MemoryBudget;
+import io.stave.server.jvm.HeapBudget;
 import io.stave.server.service.Command;
 import io.stave.server.service.HashCommand;
 import io.stave.server.service.Value;
-import io.stave.server.util.MemoryBudget;
 import java.util.ArrayDeque;
 
 /**

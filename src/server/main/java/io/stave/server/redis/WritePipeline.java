@@ -1,11 +1,11 @@
 package io.stave.server.redis;
 
+import io.stave.server.admission.MemoryBudget;
 import io.stave.server.service.Command;
 import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
 import io.stave.server.service.Value;
-import io.stave.server.util.MemoryBudget;
 import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package io.stave.server.replica;
 
 import io.stave.engine.spi.NonBlockingReads.Decoder;
+import io.stave.server.jvm.DaemonThreads;
+import io.stave.server.jvm.HeapBudget;
 import io.stave.server.replica.codec.ValueCodec;
-import io.stave.server.runtime.DaemonThreads;
-import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;

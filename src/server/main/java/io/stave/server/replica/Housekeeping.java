@@ -1,7 +1,7 @@
 package io.stave.server.replica;
 
 import io.stave.StaveException;
-import io.stave.server.runtime.DaemonThreads;
+import io.stave.server.jvm.DaemonThreads;
 import io.stave.server.service.ServiceException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

@@ -2,8 +2,8 @@ package io.stave.server.replica;
 
 import io.stave.Range;
 import io.stave.StaveException;
+import io.stave.server.jvm.DaemonThreads;
 import io.stave.server.replica.KeyCounts.Scope;
-import io.stave.server.runtime.DaemonThreads;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;

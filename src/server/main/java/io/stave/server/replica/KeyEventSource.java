@@ -1,7 +1,7 @@
 package io.stave.server.replica;
 
-import io.stave.server.runtime.DaemonThreads;
-import io.stave.server.runtime.HeapBudget;
+import io.stave.server.jvm.DaemonThreads;
+import io.stave.server.jvm.HeapBudget;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceTransaction;

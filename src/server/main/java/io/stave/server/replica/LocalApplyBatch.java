@@ -3,7 +3,7 @@ package io.stave.server.replica;
 import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.Stave;
-import io.stave.server.runtime.HeapBudget;
+import io.stave.server.jvm.HeapBudget;
 import io.stave.server.service.KeyState.Write;
 import io.stave.server.service.NamespacedKey;
 import java.util.List;

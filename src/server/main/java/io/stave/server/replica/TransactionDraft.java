@@ -2,7 +2,7 @@ package io.stave.server.replica;
 
 import io.stave.BatchResult;
 import io.stave.Stave;
-import io.stave.server.runtime.HeapBudget;
+import io.stave.server.jvm.HeapBudget;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.Condition;

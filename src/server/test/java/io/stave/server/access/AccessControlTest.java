@@ -1,4 +1,4 @@
-package io.stave.server.util;
+package io.stave.server.access;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.stave.engine.io.PowerCut;
+import io.stave.server.access.Grant.Right;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.ServiceException;
-import io.stave.server.util.Grant.Right;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;

@@ -1,9 +1,9 @@
-package io.stave.server.util;
+package io.stave.server.access;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.stave.server.access.Grant.Right;
 import io.stave.server.service.Namespace;
-import io.stave.server.util.Grant.Right;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 

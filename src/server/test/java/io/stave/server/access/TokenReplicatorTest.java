@@ -1,4 +1,4 @@
-package io.stave.server.util;
+package io.stave.server.access;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
 import io.stave.StoreHealth;
+import io.stave.server.access.Grant.Right;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.ServiceException;
-import io.stave.server.util.Grant.Right;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;

@@ -1,10 +1,10 @@
-package io.stave.server.util;
+package io.stave.server.admission;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.server.util.MemoryBudget.Share;
+import io.stave.server.admission.MemoryBudget.Share;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

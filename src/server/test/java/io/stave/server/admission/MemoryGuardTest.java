@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.stave.server.run.Server;
-import io.stave.server.run.TestServer;
+import io.stave.server.lifecycle.Server;
+import io.stave.server.lifecycle.TestServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

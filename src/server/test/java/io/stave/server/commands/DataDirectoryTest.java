@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.cli.common.CommandException;
-import io.stave.server.run.Server;
-import io.stave.server.run.TestServer;
+import io.stave.server.lifecycle.Server;
+import io.stave.server.lifecycle.TestServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

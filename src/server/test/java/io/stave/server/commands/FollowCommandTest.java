@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
 import io.stave.server.Main;
+import io.stave.server.lifecycle.Server;
+import io.stave.server.lifecycle.TestServer;
 import io.stave.server.replica.local.StandaloneService;
-import io.stave.server.run.Server;
-import io.stave.server.run.TestServer;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
-import io.stave.server.run.Server;
-import io.stave.server.run.TestServer;
+import io.stave.server.lifecycle.Server;
+import io.stave.server.lifecycle.TestServer;
 import io.stave.server.service.Namespace;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;

@@ -4,8 +4,8 @@ import static java.util.stream.Collectors.toCollection;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.stave.server.http.exchange.HttpException;
-import io.stave.server.run.Server;
-import io.stave.server.run.TestServer;
+import io.stave.server.lifecycle.Server;
+import io.stave.server.lifecycle.TestServer;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.vertx.core.Vertx;

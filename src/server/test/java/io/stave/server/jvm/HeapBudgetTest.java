@@ -1,4 +1,4 @@
-package io.stave.server.runtime;
+package io.stave.server.jvm;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

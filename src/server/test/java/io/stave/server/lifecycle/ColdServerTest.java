@@ -1,4 +1,4 @@
-package io.stave.server.run;
+package io.stave.server.lifecycle;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -9,17 +9,17 @@ import io.stave.engine.Engine;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
+import io.stave.server.access.AccessControl;
+import io.stave.server.admission.MemoryBudget;
 import io.stave.server.cluster.TestNodes;
+import io.stave.server.jvm.HeapBudget;
 import io.stave.server.redis.RawClient;
 import io.stave.server.replica.local.StandaloneService;
-import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.TestServices;
 import io.stave.server.service.Value;
-import io.stave.server.util.AccessControl;
-import io.stave.server.util.MemoryBudget;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

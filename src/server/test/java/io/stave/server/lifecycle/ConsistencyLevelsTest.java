@@ -1,12 +1,12 @@
-package io.stave.server.run;
+package io.stave.server.lifecycle;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.stave.Durability;
+import io.stave.server.access.AccessControl;
 import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
-import io.stave.server.util.AccessControl;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;

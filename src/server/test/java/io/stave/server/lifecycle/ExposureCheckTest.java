@@ -1,14 +1,14 @@
-package io.stave.server.run;
+package io.stave.server.lifecycle;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
-import io.stave.server.util.AccessControl;
-import io.stave.server.util.AccessException;
-import io.stave.server.util.Grant;
-import io.stave.server.util.Grant.Right;
+import io.stave.server.access.AccessControl;
+import io.stave.server.access.AccessException;
+import io.stave.server.access.Grant;
+import io.stave.server.access.Grant.Right;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;

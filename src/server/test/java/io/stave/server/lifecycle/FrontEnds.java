@@ -1,6 +1,10 @@
-package io.stave.server.run;
+package io.stave.server.lifecycle;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.stave.server.access.AccessControl;
+import io.stave.server.admission.MemoryBudget;
+import io.stave.server.admission.RateLimits;
+import io.stave.server.frontend.ServerContext;
 import io.stave.server.http.HttpFrontEnd;
 import io.stave.server.metrics.RequestMetrics;
 import io.stave.server.redis.RedisCommandTable;
@@ -9,10 +13,6 @@ import io.stave.server.redis.channels.PubSubBroker;
 import io.stave.server.redis.commands.RedisCommands;
 import io.stave.server.redis.scripts.ScriptEngine;
 import io.stave.server.service.KeyValueService;
-import io.stave.server.util.AccessControl;
-import io.stave.server.util.MemoryBudget;
-import io.stave.server.util.RateLimits;
-import io.stave.server.util.ServerContext;
 import io.vertx.core.AbstractVerticle;
 import io.vertx.core.Context;
 import io.vertx.core.Future;

@@ -1,4 +1,4 @@
-package io.stave.server.run;
+package io.stave.server.lifecycle;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;

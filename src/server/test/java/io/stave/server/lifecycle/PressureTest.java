@@ -1,4 +1,4 @@
-package io.stave.server.run;
+package io.stave.server.lifecycle;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
@@ -10,6 +10,8 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.server.access.AccessControl;
+import io.stave.server.admission.MemoryBudget;
 import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.KeyValueService;
@@ -21,8 +23,6 @@ import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.TestServices;
-import io.stave.server.util.AccessControl;
-import io.stave.server.util.MemoryBudget;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;

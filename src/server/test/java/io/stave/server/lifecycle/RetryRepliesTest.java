@@ -1,10 +1,11 @@
-package io.stave.server.run;
+package io.stave.server.lifecycle;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
+import io.stave.server.access.AccessControl;
 import io.stave.server.redis.RawClient;
 import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.service.Command;
@@ -16,7 +17,6 @@ import io.stave.server.service.Procedure;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.ServiceTransaction;
-import io.stave.server.util.AccessControl;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;

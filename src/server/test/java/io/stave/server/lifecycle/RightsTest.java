@@ -1,15 +1,15 @@
-package io.stave.server.run;
+package io.stave.server.lifecycle;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
+import io.stave.server.access.AccessControl;
+import io.stave.server.access.Grant;
+import io.stave.server.access.Grant.Right;
 import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.service.Namespace;
-import io.stave.server.util.AccessControl;
-import io.stave.server.util.Grant;
-import io.stave.server.util.Grant.Right;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package io.stave.server.run;
+package io.stave.server.lifecycle;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -6,15 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Options;
 import io.stave.engine.Engine;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.server.access.AccessControl;
+import io.stave.server.admission.MemoryBudget;
 import io.stave.server.cluster.TestNodes;
+import io.stave.server.jvm.HeapBudget;
 import io.stave.server.redis.RawClient;
 import io.stave.server.redis.resp.RespOutput;
 import io.stave.server.replica.local.StandaloneService;
-import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.TestServices;
-import io.stave.server.util.AccessControl;
-import io.stave.server.util.MemoryBudget;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;

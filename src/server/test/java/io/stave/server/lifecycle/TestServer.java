@@ -1,4 +1,4 @@
-package io.stave.server.run;
+package io.stave.server.lifecycle;
 
 import io.stave.Durability;
 import io.stave.server.service.Namespace;

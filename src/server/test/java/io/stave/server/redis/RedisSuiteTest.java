@@ -2,8 +2,8 @@ package io.stave.server.redis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.stave.server.run.Server;
-import io.stave.server.run.TestServer;
+import io.stave.server.lifecycle.Server;
+import io.stave.server.lifecycle.TestServer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;

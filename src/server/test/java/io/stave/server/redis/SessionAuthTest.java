@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.server.access.AccessControl;
+import io.stave.server.access.AccessException;
+import io.stave.server.access.Grant;
+import io.stave.server.access.Grant.Right;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.service.Namespace;
-import io.stave.server.util.AccessControl;
-import io.stave.server.util.AccessException;
-import io.stave.server.util.Grant;
-import io.stave.server.util.Grant.Right;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;

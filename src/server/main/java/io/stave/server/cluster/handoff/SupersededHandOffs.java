@@ -2,7 +2,7 @@ package io.stave.server.cluster.handoff;
 
 import io.stave.server.cluster.node.HandOffStore.Item;
 import io.stave.server.cluster.route.LocalShard;
-import io.stave.server.runtime.HeapBudget;
+import io.stave.server.jvm.HeapBudget;
 import io.stave.server.service.NamespacedKey;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -2,8 +2,8 @@ package io.stave.server.cluster.route;
 
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.ByteString;
+import io.stave.server.jvm.HeapBudget;
 import io.stave.server.replica.codec.LengthPrefixed;
-import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.PubSubMessage;
 import java.io.ByteArrayOutputStream;

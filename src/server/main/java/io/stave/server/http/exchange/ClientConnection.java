@@ -1,8 +1,8 @@
 package io.stave.server.http.exchange;
 
-import io.stave.server.util.MemoryBudget;
-import io.stave.server.util.MemoryBudget.Share;
-import io.stave.server.util.ProbeSlot;
+import io.stave.server.admission.MemoryBudget;
+import io.stave.server.admission.MemoryBudget.Share;
+import io.stave.server.admission.ProbeSlot;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpVersion;
 import java.util.ArrayList;

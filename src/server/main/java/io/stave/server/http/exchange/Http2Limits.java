@@ -9,7 +9,7 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.stave.server.util.MemoryBudget.Share;
+import io.stave.server.admission.MemoryBudget.Share;
 
 /**
  * Bounds the memory that Netty and Vert.x buffer for an HTTP/2 connection. Unconsumed body data is charged to the

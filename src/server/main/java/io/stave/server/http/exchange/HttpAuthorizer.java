@@ -1,11 +1,11 @@
 package io.stave.server.http.exchange;
 
 import io.netty.util.NetUtil;
+import io.stave.server.access.Grant;
+import io.stave.server.access.Grant.Right;
+import io.stave.server.frontend.ServerContext;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.ServiceException;
-import io.stave.server.util.Grant;
-import io.stave.server.util.Grant.Right;
-import io.stave.server.util.ServerContext;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpVersion;
 import java.net.InetAddress;

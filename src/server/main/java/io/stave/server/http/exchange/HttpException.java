@@ -1,8 +1,8 @@
 package io.stave.server.http.exchange;
 
 import io.stave.ChangesLostException;
+import io.stave.server.access.AccessException;
 import io.stave.server.service.ServiceException;
-import io.stave.server.util.AccessException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.LinkedHashMap;

@@ -1,6 +1,6 @@
 package io.stave.server.http.exchange;
 
-import io.stave.server.runtime.HeapBudget;
+import io.stave.server.jvm.HeapBudget;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;

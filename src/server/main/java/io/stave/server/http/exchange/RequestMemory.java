@@ -1,6 +1,6 @@
 package io.stave.server.http.exchange;
 
-import io.stave.server.util.MemoryBudget.Share;
+import io.stave.server.admission.MemoryBudget.Share;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.stave.server.http.exchange;
 
-import io.stave.server.util.MemoryBudget;
+import io.stave.server.admission.MemoryBudget;
 import io.vertx.core.http.HttpConnection;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

@@ -1,6 +1,8 @@
 package io.stave.server.http.grpc;
 
 import com.google.protobuf.UnsafeByteOperations;
+import io.stave.server.access.Grant.Right;
+import io.stave.server.frontend.ServerContext;
 import io.stave.server.grpc.v1.Entry;
 import io.stave.server.grpc.v1.ListRequest;
 import io.stave.server.grpc.v1.ListResponse;
@@ -13,8 +15,6 @@ import io.stave.server.service.KeyValueService.Item;
 import io.stave.server.service.KeyValueService.Page;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.Value;
-import io.stave.server.util.Grant.Right;
-import io.stave.server.util.ServerContext;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 

@@ -2,6 +2,8 @@ package io.stave.server.http.grpc;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import io.stave.server.access.Grant.Right;
+import io.stave.server.frontend.ServerContext;
 import io.stave.server.grpc.v1.AddRequest;
 import io.stave.server.grpc.v1.AddResponse;
 import io.stave.server.grpc.v1.BatchRequest;
@@ -43,8 +45,6 @@ import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ServiceTransaction.Idempotency;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
-import io.stave.server.util.Grant.Right;
-import io.stave.server.util.ServerContext;
 import java.nio.charset.StandardCharsets;
 import java.util.Iterator;
 import java.util.List;

@@ -2,6 +2,8 @@ package io.stave.server.http.grpc;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.stave.server.access.Grant.Right;
+import io.stave.server.frontend.ServerContext;
 import io.stave.server.grpc.v1.DownloadRequest;
 import io.stave.server.grpc.v1.DownloadResponse;
 import io.stave.server.grpc.v1.PutRequest;
@@ -17,8 +19,6 @@ import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.KeyValueService.Upload;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Value;
-import io.stave.server.util.Grant.Right;
-import io.stave.server.util.ServerContext;
 import io.vertx.core.Future;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;

@@ -2,6 +2,8 @@ package io.stave.server.http.grpc;
 
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
+import io.stave.server.access.Grant.Right;
+import io.stave.server.frontend.ServerContext;
 import io.stave.server.grpc.v1.Change;
 import io.stave.server.grpc.v1.WatchRequest;
 import io.stave.server.grpc.v1.WatchResponse;
@@ -13,8 +15,6 @@ import io.stave.server.service.ChangedKeys;
 import io.stave.server.service.ChangedKeys.ChangedKey;
 import io.stave.server.service.ChangedKeys.Query;
 import io.stave.server.service.Value;
-import io.stave.server.util.Grant.Right;
-import io.stave.server.util.ServerContext;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;

@@ -1,6 +1,7 @@
 package io.stave.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.stave.server.frontend.ServerContext;
 import io.stave.server.http.exchange.EventStream;
 import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.HttpException;
@@ -13,7 +14,6 @@ import io.stave.server.service.ChangedKeys.Query;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.Value;
-import io.stave.server.util.ServerContext;
 import io.vertx.core.http.HttpHeaders;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

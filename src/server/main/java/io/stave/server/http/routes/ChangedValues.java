@@ -1,11 +1,11 @@
 package io.stave.server.http.routes;
 
+import io.stave.server.frontend.ServerContext;
 import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.MemoryQueue;
 import io.stave.server.service.ChangedKeys;
 import io.stave.server.service.ChangedKeys.Query;
 import io.stave.server.service.Value;
-import io.stave.server.util.ServerContext;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ObjLongConsumer;
 

@@ -1,5 +1,6 @@
 package io.stave.server.http.routes;
 
+import io.stave.server.frontend.ServerContext;
 import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.exchange.MemoryQueue;
@@ -9,7 +10,6 @@ import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.KeyValueService.Download;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Value;
-import io.stave.server.util.ServerContext;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;

@@ -2,6 +2,7 @@ package io.stave.server.http.routes;
 
 import io.stave.DiskRoom;
 import io.stave.cli.common.Durations;
+import io.stave.server.frontend.ServerContext;
 import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.exchange.MemoryQueue;
@@ -19,7 +20,6 @@ import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ServiceTransaction.Idempotency;
 import io.stave.server.service.Value;
-import io.stave.server.util.ServerContext;
 import io.vertx.core.http.HttpHeaders;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

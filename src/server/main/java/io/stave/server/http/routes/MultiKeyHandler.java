@@ -1,5 +1,6 @@
 package io.stave.server.http.routes;
 
+import io.stave.server.frontend.ServerContext;
 import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.exchange.MemoryQueue;
@@ -17,7 +18,6 @@ import io.stave.server.service.Result;
 import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ServiceTransaction.Idempotency;
 import io.stave.server.service.Value;
-import io.stave.server.util.ServerContext;
 import io.vertx.core.http.HttpHeaders;
 import java.util.Base64;
 import java.util.Iterator;

@@ -1,9 +1,9 @@
 package io.stave.server.http.routes;
 
+import io.stave.server.admission.MemoryBudget;
 import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.MemoryQueue;
 import io.stave.server.service.Value;
-import io.stave.server.util.MemoryBudget;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;

@@ -1,9 +1,9 @@
 package io.stave.server.redis.channels;
 
+import io.stave.server.admission.MemoryBudget.Block;
 import io.stave.server.redis.resp.Glob;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.PubSubMessage;
-import io.stave.server.util.MemoryBudget.Block;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.EnumMap;

@@ -1,9 +1,9 @@
 package io.stave.server.redis.channels;
 
+import io.stave.server.admission.MemoryBudget.Block;
+import io.stave.server.admission.MemoryBudget.Share;
 import io.stave.server.redis.resp.RespOutput;
 import io.stave.server.service.PubSubMessage;
-import io.stave.server.util.MemoryBudget.Block;
-import io.stave.server.util.MemoryBudget.Share;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -1,9 +1,9 @@
 package io.stave.server.redis.channels;
 
+import io.stave.server.admission.MemoryBudget.Share;
+import io.stave.server.jvm.HeapBudget;
 import io.stave.server.redis.resp.RespOutput;
-import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.PubSubMessage;
-import io.stave.server.util.MemoryBudget.Share;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.EnumMap;

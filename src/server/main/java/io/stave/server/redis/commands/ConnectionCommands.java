@@ -1,5 +1,6 @@
 package io.stave.server.redis.commands;
 
+import io.stave.server.access.Grant.Right;
 import io.stave.server.redis.RedisCommand.Group;
 import io.stave.server.redis.RedisCommand.KeySpec;
 import io.stave.server.redis.RedisCommandTable;
@@ -11,7 +12,6 @@ import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NumericValues;
-import io.stave.server.util.Grant.Right;
 import java.util.stream.Collectors;
 
 /** Connection commands: authentication, protocol negotiation and client settings. */

@@ -1,5 +1,6 @@
 package io.stave.server.redis.commands;
 
+import io.stave.server.access.Grant.Right;
 import io.stave.server.redis.KeyVersions;
 import io.stave.server.redis.RedisCommand.Group;
 import io.stave.server.redis.RedisCommand.KeySpec;
@@ -20,7 +21,6 @@ import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
-import io.stave.server.util.Grant.Right;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -1,5 +1,8 @@
 package io.stave.server.redis.commands;
 
+import io.stave.server.access.Grant.Right;
+import io.stave.server.admission.MemoryBudget.Share;
+import io.stave.server.jvm.HeapBudget;
 import io.stave.server.redis.RedisCommand.Group;
 import io.stave.server.redis.RedisCommand.KeySpec;
 import io.stave.server.redis.RedisCommandTable;
@@ -12,14 +15,11 @@ import io.stave.server.redis.resp.Glob;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.resp.RespOutput;
 import io.stave.server.redis.resp.RespParser;
-import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Item;
 import io.stave.server.service.KeyValueService.Page;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.PartialWrites;
-import io.stave.server.util.Grant.Right;
-import io.stave.server.util.MemoryBudget.Share;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;

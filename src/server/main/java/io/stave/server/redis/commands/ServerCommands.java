@@ -1,5 +1,6 @@
 package io.stave.server.redis.commands;
 
+import io.stave.server.access.Grant.Right;
 import io.stave.server.redis.RedisCommand;
 import io.stave.server.redis.RedisCommand.Group;
 import io.stave.server.redis.RedisCommand.KeySpec;
@@ -13,7 +14,6 @@ import io.stave.server.redis.resp.Reply;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.resp.RespOutput;
 import io.stave.server.redis.resp.RespParser;
-import io.stave.server.util.Grant.Right;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

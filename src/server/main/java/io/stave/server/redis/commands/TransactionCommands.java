@@ -1,5 +1,6 @@
 package io.stave.server.redis.commands;
 
+import io.stave.server.access.Grant.Right;
 import io.stave.server.redis.RedisCommand.Group;
 import io.stave.server.redis.RedisCommand.KeySpec;
 import io.stave.server.redis.RedisCommandTable;
@@ -13,7 +14,6 @@ import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.ServiceTransaction.Requirement;
-import io.stave.server.util.Grant.Right;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 

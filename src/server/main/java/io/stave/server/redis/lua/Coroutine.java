@@ -2,7 +2,7 @@ package io.stave.server.redis.lua;
 
 import static io.stave.server.redis.lua.Nil.NIL;
 
-import io.stave.server.runtime.DaemonThreads;
+import io.stave.server.jvm.DaemonThreads;
 import java.util.concurrent.SynchronousQueue;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package io.stave.server.redis.resp;
 
+import io.stave.server.access.AccessException;
 import io.stave.server.service.HashCommand;
 import io.stave.server.service.ServiceException;
-import io.stave.server.util.AccessException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 

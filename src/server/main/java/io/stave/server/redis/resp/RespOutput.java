@@ -1,8 +1,8 @@
 package io.stave.server.redis.resp;
 
-import io.stave.server.runtime.HeapBudget;
+import io.stave.server.admission.MemoryBudget;
+import io.stave.server.jvm.HeapBudget;
 import io.stave.server.service.Value;
-import io.stave.server.util.MemoryBudget;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;

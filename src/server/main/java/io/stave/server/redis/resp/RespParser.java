@@ -1,8 +1,8 @@
 package io.stave.server.redis.resp;
 
 import io.netty.buffer.ByteBuf;
-import io.stave.server.util.MemoryBudget;
-import io.stave.server.util.MemoryBudget.Share;
+import io.stave.server.admission.MemoryBudget;
+import io.stave.server.admission.MemoryBudget.Share;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.stave.server.redis.scripts;
 
+import io.stave.server.jvm.HeapBudget;
 import io.stave.server.redis.lua.LuaString;
-import io.stave.server.runtime.HeapBudget;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Locale;

@@ -1,5 +1,7 @@
 package io.stave.server.redis.scripts;
 
+import io.stave.server.access.Grant;
+import io.stave.server.access.Grant.Right;
 import io.stave.server.redis.RedisCommand.Group;
 import io.stave.server.redis.RedisCommand.KeySpec;
 import io.stave.server.redis.RedisCommandTable;
@@ -13,8 +15,6 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Procedure.Call;
 import io.stave.server.service.ServiceException;
-import io.stave.server.util.Grant;
-import io.stave.server.util.Grant.Right;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -1,5 +1,8 @@
 package io.stave.server.redis.scripts;
 
+import io.stave.server.admission.MemoryBudget;
+import io.stave.server.frontend.ServerContext;
+import io.stave.server.jvm.HeapBudget;
 import io.stave.server.redis.RedisCommandTable;
 import io.stave.server.redis.lua.LuaError;
 import io.stave.server.redis.lua.LuaState;
@@ -8,13 +11,10 @@ import io.stave.server.redis.lua.LuaTable;
 import io.stave.server.redis.lua.StoppedException;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.resp.RespOutput;
-import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.Procedure;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.util.MemoryBudget;
-import io.stave.server.util.ServerContext;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;

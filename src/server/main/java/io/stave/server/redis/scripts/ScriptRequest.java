@@ -1,9 +1,9 @@
 package io.stave.server.redis.scripts;
 
+import io.stave.server.access.Grant;
+import io.stave.server.access.Grant.Right;
 import io.stave.server.replica.codec.LengthPrefixed;
 import io.stave.server.service.Namespace;
-import io.stave.server.util.Grant;
-import io.stave.server.util.Grant.Right;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;

@@ -1,5 +1,9 @@
 package io.stave.server.redis.scripts;
 
+import io.stave.server.access.AccessException;
+import io.stave.server.access.Grant;
+import io.stave.server.access.Grant.Right;
+import io.stave.server.frontend.ServerContext;
 import io.stave.server.redis.IncomingValue;
 import io.stave.server.redis.RedisCommand;
 import io.stave.server.redis.RedisCommand.Group;
@@ -15,10 +19,6 @@ import io.stave.server.service.Procedure;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.ServiceTransaction.Outcome;
-import io.stave.server.util.AccessException;
-import io.stave.server.util.Grant;
-import io.stave.server.util.Grant.Right;
-import io.stave.server.util.ServerContext;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;

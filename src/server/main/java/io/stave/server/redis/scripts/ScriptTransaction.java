@@ -1,11 +1,11 @@
 package io.stave.server.redis.scripts;
 
+import io.stave.server.jvm.HeapBudget;
 import io.stave.server.redis.TransactionQueue;
 import io.stave.server.redis.TransactionQueue.QueuedScript;
 import io.stave.server.replica.codec.LengthPrefixed;
 import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.replica.codec.TransactionCodec;
-import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.KeyValueService;

@@ -1,7 +1,7 @@
 package io.stave.server.replica.feed;
 
 import io.stave.ChangesLostException;
-import io.stave.server.runtime.HeapBudget;
+import io.stave.server.jvm.HeapBudget;
 import io.stave.server.service.ChangedKeys;
 import io.stave.server.service.ChangedKeys.ChangedKey;
 import io.stave.server.service.ChangedKeys.Query;

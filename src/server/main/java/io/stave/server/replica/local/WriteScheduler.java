@@ -1,6 +1,6 @@
 package io.stave.server.replica.local;
 
-import io.stave.server.runtime.DaemonThreads;
+import io.stave.server.jvm.DaemonThreads;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;

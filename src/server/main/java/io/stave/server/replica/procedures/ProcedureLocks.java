@@ -1,6 +1,6 @@
 package io.stave.server.replica.procedures;
 
-import io.stave.server.runtime.HeapBudget;
+import io.stave.server.jvm.HeapBudget;
 import io.stave.server.service.Command;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Procedure;

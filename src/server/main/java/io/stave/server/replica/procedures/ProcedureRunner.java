@@ -1,10 +1,10 @@
 package io.stave.server.replica.procedures;
 
+import io.stave.server.jvm.DaemonThreads;
+import io.stave.server.jvm.HeapBudget;
 import io.stave.server.replica.AbstractReplica;
 import io.stave.server.replica.TransactionDraft;
 import io.stave.server.replica.procedures.ProcedureLocks.Lock;
-import io.stave.server.runtime.DaemonThreads;
-import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Procedure;
 import io.stave.server.service.Procedure.Call;

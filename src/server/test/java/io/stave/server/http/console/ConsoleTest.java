@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.stave.engine.io.ChildJvm;
 import io.stave.engine.io.ChildJvm.Outcome;
-import io.stave.server.run.Server;
-import io.stave.server.run.TestServer;
+import io.stave.server.lifecycle.Server;
+import io.stave.server.lifecycle.TestServer;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

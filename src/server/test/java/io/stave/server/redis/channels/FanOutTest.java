@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.server.admission.MemoryBudget;
+import io.stave.server.admission.MemoryBudget.Share;
 import io.stave.server.redis.resp.RespOutput;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.PubSubMessage;
-import io.stave.server.util.MemoryBudget;
-import io.stave.server.util.MemoryBudget.Share;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,9 +3,9 @@ package io.stave.server.redis.commands;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.server.lifecycle.Server;
+import io.stave.server.lifecycle.TestServer;
 import io.stave.server.redis.RawClient;
-import io.stave.server.run.Server;
-import io.stave.server.run.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;

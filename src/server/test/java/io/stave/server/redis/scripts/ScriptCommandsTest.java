@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.server.access.AccessControl;
+import io.stave.server.access.Grant;
+import io.stave.server.access.Grant.Right;
+import io.stave.server.lifecycle.Server;
+import io.stave.server.lifecycle.TestServer;
 import io.stave.server.redis.RawClient;
-import io.stave.server.run.Server;
-import io.stave.server.run.TestServer;
 import io.stave.server.service.Namespace;
-import io.stave.server.util.AccessControl;
-import io.stave.server.util.Grant;
-import io.stave.server.util.Grant.Right;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
