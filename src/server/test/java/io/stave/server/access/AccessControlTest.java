@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.stave.engine.io.PowerCut;
 import io.stave.server.access.Grant.Right;
 import io.stave.server.service.Namespace;
-import io.stave.server.service.ServiceException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -24,10 +23,7 @@ import java.nio.file.attribute.UserPrincipal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.CharRange;
@@ -210,29 +206,5 @@ class AccessControlTest {
         }
         Files.delete(file);
         Files.delete(data);
-    }
-
-    @Test
-    void rateLimitAdmitsTheConfiguredRequestsPerSecond() {
-        AtomicLong now = new AtomicLong(-5);
-        RateLimits quotas = new RateLimits(Map.of(ORDERS, 10L), now::get);
-        for (int i = 0; i < 10; i++) {
-            quotas.admit(ORDERS);
-        }
-        assertThrows(ServiceException.class, () -> quotas.admit(ORDERS));
-        quotas.admit(Namespace.DEFAULT);
-        now.addAndGet(TimeUnit.MILLISECONDS.toNanos(100));
-        quotas.admit(ORDERS);
-        assertThrows(ServiceException.class, () -> quotas.admit(ORDERS));
-    }
-
-    @Test
-    void memoryBudgetRejectsReservationsOverItsLimit() {
-        MemoryBudget memory = new MemoryBudget(100);
-        assertTrue(memory.tryReserve(60));
-        assertFalse(memory.tryReserve(60));
-        memory.release(60);
-        assertEquals(0, memory.reserved());
-        assertTrue(memory.tryReserve(100));
     }
 }

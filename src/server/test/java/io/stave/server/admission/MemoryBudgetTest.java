@@ -89,4 +89,14 @@ class MemoryBudgetTest {
             assertFalse(share.tryReserve(2 * MemoryBudget.UNCOUNTED));
         }
     }
+
+    @Test
+    void memoryBudgetRejectsReservationsOverItsLimit() {
+        MemoryBudget memory = new MemoryBudget(100);
+        assertTrue(memory.tryReserve(60));
+        assertFalse(memory.tryReserve(60));
+        memory.release(60);
+        assertEquals(0, memory.reserved());
+        assertTrue(memory.tryReserve(100));
+    }
 }
