@@ -1,4 +1,4 @@
-package io.stave;
+package io.stave.released;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -6,9 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Batch;
+import io.stave.BlobUpload;
+import io.stave.Options;
+import io.stave.PendingUpload;
+import io.stave.ReadOnlyStave;
+import io.stave.Snapshot;
+import io.stave.Stave;
+import io.stave.StaveReader;
 import io.stave.engine.repair.Repair;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,17 +26,15 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that stores written by a release open without data loss in every later release. {@code v1-clean} was closed
- * cleanly; {@code v1-killed} was left by a killed process. The archives must never change.
+ * Tests the stores of release 0.1, which predate the {@link SampleStore}. {@code v1-clean} was closed cleanly;
+ * {@code v1-killed} was left by a killed process. The archives must never change.
  */
-class ReleasedStoresTest {
+class FirstReleaseStoresTest {
 
     @TempDir
     Path directory;
@@ -138,12 +143,7 @@ class ReleasedStoresTest {
     }
 
     private void unpack(String name) throws IOException {
-        try (InputStream archive = ReleasedStoresTest.class.getResourceAsStream("/released/" + name + ".zip");
-                ZipInputStream files = new ZipInputStream(archive)) {
-            for (ZipEntry file = files.getNextEntry(); file != null; file = files.getNextEntry()) {
-                long unused = Files.copy(files, directory.resolve(file.getName()));
-            }
-        }
+        Archives.unpack(name + ".zip", directory);
     }
 
     private static byte[] bytes(String text) {
