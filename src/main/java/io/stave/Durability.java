@@ -34,7 +34,8 @@ public final class Durability {
 
     /**
      * The write and all writes before it are fsynced before it is acknowledged (I1). It is not visible until then, so a
-     * crash never undoes a value that has been read (I2). Concurrent writers share an fsync.
+     * crash never undoes a value that a call has returned (I2). Only the function of a {@link Transaction} or an update
+     * can see it earlier. Concurrent writers share an fsync.
      */
     public static final Durability SYNC = new Durability(Kind.SYNC, Duration.ZERO);
 

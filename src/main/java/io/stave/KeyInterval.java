@@ -33,6 +33,12 @@ final class KeyInterval {
 
     /** {@code codecs} are those of the components that make up the prefix, or empty if it is not made of components. */
     static KeyInterval ofPrefix(byte[] prefix, List<Codec<?>> codecs) {
+        byte[] start = prefix.clone();
+        return new KeyInterval(start, endOfPrefix(prefix), false, codecs.isEmpty() ? EMPTY : start, codecs);
+    }
+
+    /** Returns the first key after all those with this prefix, or null if there is none. */
+    static byte @Nullable [] endOfPrefix(byte[] prefix) {
         int length = prefix.length;
         while (length > 0 && prefix[length - 1] == (byte) 0xFF) {
             length--;
@@ -41,8 +47,7 @@ final class KeyInterval {
         if (end != null) {
             end[length - 1]++;
         }
-        byte[] start = prefix.clone();
-        return new KeyInterval(start, end, false, codecs.isEmpty() ? EMPTY : start, codecs);
+        return end;
     }
 
     Range in(KeySpaceReader space) {

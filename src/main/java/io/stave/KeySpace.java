@@ -1,5 +1,8 @@
 package io.stave;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * operations that this class does not offer:
  *
  * <pre>{@code
- * store.setExpiry(sessions.key(id), tomorrow);
+ * store.putAsync(sessions.key(id), session);
  * }</pre>
  *
  * <p>Keys may be empty, and the name and zero byte count toward the limit of {@value Stave#MAX_KEY_LENGTH} bytes.
@@ -87,6 +90,11 @@ public final class KeySpace implements KeySpaceReader {
         return reader.contains(key);
     }
 
+    @Override
+    public @Nullable BlobReader openReader(byte[] key) {
+        return reader.openReader(key);
+    }
+
     /**
      * Sets the value of a key, like {@link Stave#put(byte[], byte[], WriteOptions)}.
      *
@@ -105,6 +113,60 @@ public final class KeySpace implements KeySpaceReader {
     }
 
     /**
+     * Sets the value of a key if it is absent, like {@link Stave#putIfAbsent(byte[], byte[], WriteOptions)}.
+     *
+     * @since 0.7
+     */
+    public long putIfAbsent(byte[] key, byte[] value, WriteOptions options) {
+        return store.putIfAbsent(key(key), value, options);
+    }
+
+    /**
+     * Calls {@link #putIfAbsent(byte[], byte[], WriteOptions)} with the default options.
+     *
+     * @since 0.7
+     */
+    public long putIfAbsent(byte[] key, byte[] value) {
+        return putIfAbsent(key, value, WriteOptions.defaults());
+    }
+
+    /**
+     * Opens a writer that streams a value of any length, like {@link Stave#openWriter(byte[], WriteOptions)}.
+     *
+     * @since 0.7
+     */
+    public BlobWriter openWriter(byte[] key, WriteOptions options) {
+        return store.openWriter(key(key), options);
+    }
+
+    /**
+     * Calls {@link #openWriter(byte[], WriteOptions)} with the default options.
+     *
+     * @since 0.7
+     */
+    public BlobWriter openWriter(byte[] key) {
+        return openWriter(key, WriteOptions.defaults());
+    }
+
+    /**
+     * Sets the value of a key to the contents of a stream, like {@link Stave#put(byte[], InputStream, WriteOptions)}.
+     *
+     * @since 0.7
+     */
+    public long put(byte[] key, InputStream value, WriteOptions options) throws IOException {
+        return store.put(key(key), value, options);
+    }
+
+    /**
+     * Calls {@link #put(byte[], InputStream, WriteOptions)} with the default options.
+     *
+     * @since 0.7
+     */
+    public long put(byte[] key, InputStream value) throws IOException {
+        return put(key, value, WriteOptions.defaults());
+    }
+
+    /**
      * Deletes a key, like {@link Stave#delete(byte[], WriteOptions)}.
      *
      * @param key the key
@@ -118,6 +180,24 @@ public final class KeySpace implements KeySpaceReader {
     /** Calls {@link #delete(byte[], WriteOptions)} with the default options. */
     public long delete(byte[] key) {
         return delete(key, WriteOptions.defaults());
+    }
+
+    /**
+     * Deletes a key if it has the expected version, like {@link Stave#delete(byte[], long, WriteOptions)}.
+     *
+     * @since 0.7
+     */
+    public long delete(byte[] key, long expectedVersion, WriteOptions options) {
+        return store.delete(key(key), expectedVersion, options);
+    }
+
+    /**
+     * Calls {@link #delete(byte[], long, WriteOptions)} with the default options.
+     *
+     * @since 0.7
+     */
+    public long delete(byte[] key, long expectedVersion) {
+        return delete(key, expectedVersion, WriteOptions.defaults());
     }
 
     /**
@@ -190,6 +270,24 @@ public final class KeySpace implements KeySpaceReader {
     }
 
     /**
+     * Changes the expiry of a key, like {@link Stave#setExpiry(byte[], Instant, WriteOptions)}.
+     *
+     * @since 0.7
+     */
+    public long setExpiry(byte[] key, @Nullable Instant expiry, WriteOptions options) {
+        return store.setExpiry(key(key), expiry, options);
+    }
+
+    /**
+     * Calls {@link #setExpiry(byte[], Instant, WriteOptions)} with the default options.
+     *
+     * @since 0.7
+     */
+    public long setExpiry(byte[] key, @Nullable Instant expiry) {
+        return setExpiry(key, expiry, WriteOptions.defaults());
+    }
+
+    /**
      * Returns the changes of this key space, as {@link StaveReader#changes} does. Their keys are relative to the space,
      * except in {@link ValueTooLargeException#change()}, which has the store key for {@link StaveReader#openReader}.
      *
@@ -213,14 +311,7 @@ public final class KeySpace implements KeySpaceReader {
 
     /** {@return the number of keys in this space} Scans the keys, so it takes linear time. */
     public long size() {
-        long size = 0;
-        try (Range.Cursor<byte[]> keys = store.prefix(key(new byte[0])).keys()) {
-            while (keys.hasNext()) {
-                byte[] unused = keys.next();
-                size++;
-            }
-        }
-        return size;
+        return prefix(new byte[0]).count();
     }
 
     /**
@@ -236,6 +327,15 @@ public final class KeySpace implements KeySpaceReader {
     }
 
     /**
+     * Like {@link #deleteRange(byte[], byte[])}, with options for these writes.
+     *
+     * @since 0.7
+     */
+    public long deleteRange(byte @Nullable [] from, byte @Nullable [] to, WriteOptions options) {
+        return store.deleteRange(reader.lowerBound(from), reader.upperBound(to), options);
+    }
+
+    /**
      * Deletes the keys of this space that have a prefix, like {@link Stave#deletePrefix(byte[])}.
      *
      * @param prefix the prefix; empty for all keys
@@ -246,9 +346,27 @@ public final class KeySpace implements KeySpaceReader {
         return store.deletePrefix(key(prefix));
     }
 
+    /**
+     * Like {@link #deletePrefix(byte[])}, with options for these writes.
+     *
+     * @since 0.7
+     */
+    public long deletePrefix(byte[] prefix, WriteOptions options) {
+        return store.deletePrefix(key(prefix), options);
+    }
+
     /** Deletes all keys of this space, like {@link Stave#deletePrefix(byte[])}. */
     public void clear() {
         long unused = deletePrefix(new byte[0]);
+    }
+
+    /**
+     * Like {@link #clear()}, with options for these writes.
+     *
+     * @since 0.7
+     */
+    public void clear(WriteOptions options) {
+        long unused = deletePrefix(new byte[0], options);
     }
 
     /**
@@ -272,6 +390,10 @@ public final class KeySpace implements KeySpaceReader {
 
     Stave store() {
         return store;
+    }
+
+    PrefixedReader reader() {
+        return reader;
     }
 
     @SuppressWarnings("ReferenceEquality")

@@ -42,6 +42,18 @@ public interface KeySpaceReader {
     }
 
     /**
+     * Opens the value of a key for streaming or random access, like {@link StaveReader#openReader}. The reader stays
+     * valid after a snapshot is closed. A transaction reads the whole value into memory first.
+     *
+     * @param key the key
+     * @return a reader, which the caller must close, or null if the key is absent
+     * @since 0.7
+     */
+    default @Nullable BlobReader openReader(byte[] key) {
+        throw new UnsupportedOperationException("this view does not support streamed values");
+    }
+
+    /**
      * Returns the keys between two bounds, in unsigned lexicographic order.
      *
      * @param from the inclusive lower bound, or null for none

@@ -51,6 +51,11 @@ final class PrefixedReader implements KeySpaceReader {
     }
 
     @Override
+    public @Nullable BlobReader openReader(byte[] key) {
+        return view.openReader(key(key));
+    }
+
+    @Override
     public Range range(byte @Nullable [] from, byte @Nullable [] to) {
         return new SpaceRange(view.range(lowerBound(from), upperBound(to)));
     }
@@ -108,6 +113,11 @@ final class PrefixedReader implements KeySpaceReader {
         @Override
         public Range descending() {
             return new SpaceRange(range.descending());
+        }
+
+        @Override
+        public long count() {
+            return range.count();
         }
 
         @Override

@@ -54,7 +54,7 @@ public interface Range {
     Range descending();
 
     /**
-     * Opens a cursor over the keys. Only values that have an expiry are read.
+     * Opens a cursor over the keys, which reads no values.
      *
      * @return a cursor positioned before the first key, which the caller must close
      */
@@ -66,6 +66,23 @@ public interface Range {
      * @return a cursor positioned before the first entry, which the caller must close
      */
     Cursor<Entry> entries();
+
+    /**
+     * {@return the number of keys in this range} Reads no values, but visits every key, except for a whole
+     * {@linkplain KeySpace#size() key space} of a store that is open for writing.
+     *
+     * @since 0.7
+     */
+    default long count() {
+        long count = 0;
+        try (Cursor<byte[]> keys = keys()) {
+            while (keys.hasNext()) {
+                byte[] unused = keys.next();
+                count++;
+            }
+        }
+        return count;
+    }
 
     /**
      * {@return the first entry in this range's order, or null if the range is empty}

@@ -1,5 +1,7 @@
 package io.stave;
 
+import java.util.List;
+
 /**
  * Read access to a whole store: a {@link Stave}, a {@link Snapshot}, a {@link ReadOnlyStave} or a {@link Transaction}.
  * A query that takes this type works with all of them.
@@ -29,5 +31,20 @@ public interface ReadView extends KeySpaceReader {
      */
     default KeySpaceReader space(String name) {
         return PrefixedReader.named(this, name);
+    }
+
+    /**
+     * Returns the names of the {@linkplain KeySpace key spaces} that have at least one key, ordered by their UTF-8
+     * bytes. Each costs one seek.
+     *
+     * <p>A space exists only through its keys, which consist of its name, a zero byte and the rest. So a key that was
+     * put directly and has this form counts as part of a space. All other keys are ignored, but have to be read one by
+     * one unless they begin with a zero byte. In a transaction, each space counts as a range that was read.
+     *
+     * @return a new list
+     * @since 0.7
+     */
+    default List<String> spaces() {
+        return SpaceNames.of(this);
     }
 }

@@ -2,7 +2,7 @@ package io.stave;
 
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
-import io.stave.engine.TransactionRunner;
+import io.stave.engine.transaction.RetryLoop;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -55,8 +55,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Threads.</b> All methods are thread-safe. Operations on a single key are linearizable, so a read sees every
  * write acknowledged before it. Reads never wait for locks or for the I/O of writes and merges (I11), though they may
- * have to fetch their own pages from disk. Interrupts are harmless: the call completes and the interrupt flag is
- * preserved (I13).
+ * have to fetch their own pages from disk. The exception is the function of a {@link Transaction} or an update, which
+ * also reads pending writes. Interrupts are harmless: the call completes and the interrupt flag is preserved (I13).
  *
  * <p><b>Exceptions.</b> All exceptions are unchecked, and store failures extend {@link StaveException}.
  *
@@ -351,15 +351,8 @@ public interface Stave extends StaveReader {
      * deleted. On return, every key that existed at the start is gone, as durably as after a single delete with these
      * options and at the cost of one fsync. If the call throws, retry it.
      *
-     * <p>To delete the keys atomically, add them to one {@link Batch}, which has room for a million 40-byte keys:
-     *
-     * <pre>{@code
-     * Batch all = new Batch();
-     * try (Range.Cursor<byte[]> keys = store.prefix(prefix).keys()) {
-     *     keys.forEachRemaining(all::delete);
-     * }
-     * store.apply(all);
-     * }</pre>
+     * <p>To delete the keys atomically, use {@link TransactionTable#deleteRange}, which has room for a million 40-byte
+     * keys.
      *
      * @param from the inclusive lower bound, or null for none
      * @param to the exclusive upper bound, or null for none
@@ -405,11 +398,15 @@ public interface Stave extends StaveReader {
 
     /**
      * Atomically replaces the value of a key with the result of a function. If the key changes concurrently, the
-     * function is retried with the new value, so no write is lost. Threads that contend for the same key take turns.
+     * function is retried with the new value, so no write is lost. Threads that contend for the same key take turns,
+     * and share fsyncs.
      *
      * <pre>{@code
      * store.update(key, value -> value == null ? first : append(value, more));
      * }</pre>
+     *
+     * <p>Like that of a {@link Transaction}, the function may receive the value of a pending write, which a crash can
+     * still undo. The call returns or throws only once that write is acknowledged.
      *
      * @param key the key
      * @param function receives a copy of the current value, or null if the key is absent, and returns the new value, or
@@ -551,8 +548,10 @@ public interface Stave extends StaveReader {
      */
     default <R extends @Nullable Object> R transaction(Function<Transaction, R> function, WriteOptions options) {
         Objects.requireNonNull(function, "function");
-        return TransactionRunner.run(
-                this, options, attempt -> function.apply(new Transaction(this, attempt, attempt::write)));
+        return RetryLoop.transaction(
+                this,
+                options,
+                attempt -> function.apply(new Transaction(this, attempt, attempt::write, attempt::deleteRange)));
     }
 
     /**

@@ -83,6 +83,7 @@ public interface StaveReader extends AutoCloseable, ReadView {
      * @param key the key
      * @return a reader, which the caller must close, or null if the key is absent
      */
+    @Override
     @Nullable
     BlobReader openReader(byte[] key);
 

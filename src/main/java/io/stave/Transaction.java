@@ -9,10 +9,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * boolean booked = store.transaction(tx -> {
- *     if (seats.in(tx).prefix(show, Codec.STRING).first(3).size() == 3) {
+ *     TransactionTable<Seat, String> taken = tx.on(seats);
+ *     if (taken.prefix(show, Codec.STRING).count() == 3) {
  *         return false;
  *     }
- *     tx.put(seats, new Seat(show, customer), "booked");
+ *     taken.put(new Seat(show, customer), "booked");
  *     return true;
  * });
  * }</pre>
@@ -23,19 +24,24 @@ import org.jspecify.annotations.Nullable;
  * that expires counts as changed; an absent key that is created and deleted again does not. Calls on the store or a key
  * space itself are not part of the transaction.
  *
- * <p><b>Ranges.</b> {@link #range} and {@link #prefix} read ranges of the store, and {@link KeySpace#in} and
- * {@link TypedStave#in} those of a key space or typed view. The function runs again if, after a cursor has started, any
- * key is put, is deleted or expires in the part that the cursor has read. That part ends at the last key that
- * {@code hasNext} found, or at the end of the range if it found none. Taking the first entry of a queue therefore does
- * not conflict with appends. A cursor sees the transaction's own puts and deletes, even those made ahead of it while it
- * is open, but an element that {@code hasNext} has already found does not reflect a later write. Cursors are closed
- * when the function returns.
+ * <p><b>Ranges.</b> {@link #range} and {@link #prefix} read ranges of the store, and a {@link TransactionTable} those
+ * of a key space or typed view. The function runs again if, after a cursor has started, any key is put, is deleted or
+ * expires in the part that the cursor has read. That part ends at the last key that {@code hasNext} found, or at the
+ * end of the range if it found none. Taking the first entry of a queue therefore does not conflict with appends. A
+ * cursor sees the transaction's own puts and deletes, even those made ahead of it while it is open, but an element that
+ * {@code hasNext} has already found does not reflect a later write. Cursors are closed when the function returns.
  *
  * <p><b>What the function may see.</b> It reads its own writes, and a repeated {@code get} returns the same value.
  * Different keys and ranges are read at different times, however, so an attempt that is going to be retried may see a
- * combination of values that never existed. The function should therefore have no side effects, and must terminate on
- * such values. The caller never receives the result of such an attempt, nor an exception or {@link AssertionError} from
- * it.
+ * combination of values that never existed. It also sees <em>pending</em> writes, which other threads have committed
+ * but which still wait for their fsync; this lets conflicting transactions share one. A crash or a full disk can undo a
+ * pending write, and a {@code get} on the store itself does not show it yet. The function should therefore have no side
+ * effects, and must terminate on such values.
+ *
+ * <p><b>What the caller may see.</b> The call returns or throws only once every write that the function has read is
+ * acknowledged, with that write's durability, even if the transaction writes nothing. If such a write fails, the
+ * function runs again, or the call throws that failure. The caller never receives the result of an attempt that saw an
+ * impossible combination, nor an exception or {@link AssertionError} from it.
  *
  * <p><b>Direct writes.</b> If the function writes a key that it has read, or one in the part of a range that it has
  * read, through the store or a view instead of the transaction, that write is applied at once and invalidates the
@@ -44,19 +50,21 @@ import org.jspecify.annotations.Nullable;
  * Writes by other threads count as ordinary conflicts. An attempt that reads a single key and writes nothing through
  * the transaction is never invalidated, since one read is consistent by itself.
  *
- * <p><b>Contention.</b> Transactions that conflict queue for their keys and ranges, so they do not starve each other.
- * They wait up to five seconds per attempt and then proceed regardless. A transaction that reads ranges and keeps
- * another waiting for a second or two loses its place for good: others then commit without regard to it, and it may run
- * out of attempts. Other writes never queue. They can exhaust the attempts of a transaction if they change what it
- * reads faster than the function runs, and so can keys that keep expiring in a range that it reads. Read such data from
- * a {@link Snapshot}. An interrupt does not end a transaction, and the flag stays set.
+ * <p><b>Contention.</b> Transactions and {@linkplain Stave#update updates} that conflict queue for their keys and
+ * ranges, so they do not starve each other. Among them, a function that takes up to five seconds, and reads the same
+ * keys or ranges each time, commits within a few attempts. A slower one that keeps another call waiting loses its place
+ * for good, and may run out of attempts. Calls on other keys do not wait, and plain writes never do. Those can exhaust
+ * the attempts of a transaction if they change what it reads faster than the function runs, and so can keys that keep
+ * expiring in a range that it reads. Read such data from a {@link Snapshot}. An interrupt does not end a transaction,
+ * and the flag stays set.
  *
  * <p><b>Limits.</b> Those of a batch apply: {@value Stave#MAX_VALUE_LENGTH} bytes per value written, and
  * {@value Stave#MAX_BATCH_BYTES} bytes for all writes and the keys read one by one. The values of those keys stay on
- * the heap until the attempt ends. An attempt may read from 10,000 cursors. Once closed, each keeps about 400 bytes and
- * five keys, however much it reads and however much is written meanwhile. Arrays are copied in both directions. Methods
- * throw {@link IllegalArgumentException} for a key space of another store, and {@link IllegalStateException} if called
- * by another thread or after the function has returned; so do the ranges, cursors and readers of a transaction.
+ * the heap until the attempt ends, unless only {@code contains} has read them. An attempt may read from 10,000 cursors.
+ * Once closed, each keeps about 400 bytes and five keys, however much it reads and however much is written meanwhile.
+ * Arrays are copied in both directions. Methods throw {@link IllegalArgumentException} for a key space of another
+ * store, and {@link IllegalStateException} if called by another thread or after the function has returned; so do the
+ * ranges, cursors and readers of a transaction.
  *
  * @since 0.4
  */
@@ -78,14 +86,44 @@ public final class Transaction implements ReadView {
         void write(byte[] key, byte @Nullable [] value, WriteOptions options);
     }
 
+    /** Buffers a delete of each key in a range, and returns their number. */
+    interface RangeDeletes {
+        long deleteRange(byte @Nullable [] from, byte @Nullable [] to);
+    }
+
     private final Stave store;
     private final ReadView reads;
     private final Writes writes;
+    private final RangeDeletes rangeDeletes;
 
-    Transaction(Stave store, ReadView reads, Writes writes) {
+    Transaction(Stave store, ReadView reads, Writes writes, RangeDeletes rangeDeletes) {
         this.store = store;
         this.reads = reads;
         this.writes = writes;
+        this.rangeDeletes = rangeDeletes;
+    }
+
+    /**
+     * {@return a view that reads and writes a typed table in this transaction}
+     *
+     * @param table a table of this transaction's store
+     * @param <K> the key type
+     * @param <V> the value type
+     * @since 0.7
+     */
+    public <K, V> TransactionTable<K, V> on(TypedStave<K, V> table) {
+        own(table.space());
+        return new TransactionTable<>(this, table, false);
+    }
+
+    /**
+     * {@return a view that reads and writes a key space in this transaction}
+     *
+     * @param space a key space of this transaction's store
+     * @since 0.7
+     */
+    public TransactionTable<byte[], byte[]> on(KeySpace space) {
+        return new TransactionTable<>(this, own(space).typed(Codec.BYTES, Codec.BYTES), true);
     }
 
     /** {@return the value of a key in a new array, or null if the key is absent} */
@@ -141,13 +179,23 @@ public final class Transaction implements ReadView {
     }
 
     /**
-     * {@return whether a key is present} This counts as a read of its value.
+     * {@return whether a key is present} The value is not loaded, but any write of the key is a conflict.
      *
      * @since 0.6
      */
     @Override
     public boolean contains(byte[] key) {
         return reads.contains(key);
+    }
+
+    /**
+     * {@inheritDoc}
+     *
+     * @since 0.7
+     */
+    @Override
+    public @Nullable BlobReader openReader(byte[] key) {
+        return reads.openReader(key);
     }
 
     /**
@@ -238,7 +286,7 @@ public final class Transaction implements ReadView {
      * @since 0.6
      */
     public long increment(byte[] key, long by) {
-        return increment(key, by, Codec.LONG);
+        return increment(key, by, Codec.LONG, WriteOptions.defaults().keepExpiry(true));
     }
 
     /**
@@ -256,14 +304,22 @@ public final class Transaction implements ReadView {
      * @since 0.6
      */
     public <K> long increment(TypedStave<K, Long> typed, K key, long by) {
-        return increment(storeKey(typed, key), by, typed.values());
+        return increment(
+                storeKey(typed, key),
+                by,
+                typed.values(),
+                WriteOptions.defaults().keepExpiry(true));
     }
 
-    private long increment(byte[] key, long by, Codec<Long> codec) {
+    long increment(byte[] key, long by, Codec<Long> codec, WriteOptions options) {
         byte[] value = get(key);
         long sum = Math.addExact(value == null ? 0 : codec.decode(value), by);
-        put(key, codec.encode(sum), WriteOptions.defaults().keepExpiry(true));
+        put(key, codec.encode(sum), options);
         return sum;
+    }
+
+    long deleteRange(byte @Nullable [] from, byte @Nullable [] to) {
+        return rangeDeletes.deleteRange(from, to);
     }
 
     private <K> byte[] storeKey(TypedStave<K, ?> typed, K key) {

@@ -83,6 +83,15 @@ public final class TypedRange<K, V> {
     }
 
     /**
+     * {@return the number of keys, as {@link Range#count()} returns it}
+     *
+     * @since 0.7
+     */
+    public long count() {
+        return range.count();
+    }
+
+    /**
      * {@return the first entry in this range's order, or null if the range is empty}
      *
      * @since 0.6

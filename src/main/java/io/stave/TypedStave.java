@@ -51,6 +51,8 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
      * }
      * }</pre>
      *
+     * <p>To write in a transaction too, use {@link Transaction#on(TypedStave)}.
+     *
      * @param view the view to read. If it belongs to another store, that store's space of the same name is read
      * @return a reader that is valid until {@code view} is closed
      * @since 0.5
@@ -129,6 +131,15 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
     }
 
     /**
+     * Like {@link #delete(Object)}, with options for this write.
+     *
+     * @since 0.7
+     */
+    public long delete(K key, WriteOptions options) {
+        return space.delete(keys.encode(key), options);
+    }
+
+    /**
      * Removes a key if it has the expected version, as {@link Stave#delete(byte[], long)} does.
      *
      * @param key the key
@@ -138,6 +149,15 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
      */
     public long delete(K key, long expectedVersion) {
         return store.delete(space.key(keys.encode(key)), expectedVersion);
+    }
+
+    /**
+     * Like {@link #delete(Object, long)}, with options for this write.
+     *
+     * @since 0.7
+     */
+    public long delete(K key, long expectedVersion, WriteOptions options) {
+        return space.delete(keys.encode(key), expectedVersion, options);
     }
 
     /**
@@ -204,10 +224,7 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
      * @since 0.6
      */
     public long increment(K key, long by, WriteOptions options) {
-        if (!counters) {
-            throw new UnsupportedOperationException(
-                    "increment needs Codec.LONG as the value codec; use update instead");
-        }
+        checkCounters();
         return space.increment(keys.encode(key), by, options);
     }
 
@@ -233,6 +250,34 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
     }
 
     /**
+     * Like {@link #setExpiry(Object, Instant)}, with options for this write.
+     *
+     * @since 0.7
+     */
+    public long setExpiry(K key, @Nullable Instant expiry, WriteOptions options) {
+        return space.setExpiry(keys.encode(key), expiry, options);
+    }
+
+    /**
+     * Deletes the keys that {@link #range} matches, and returns their number. Like {@link Stave#deleteRange(byte[],
+     * byte[], WriteOptions)}, it is not atomic.
+     *
+     * @since 0.7
+     */
+    public long deleteRange(@Nullable K from, @Nullable K to, WriteOptions options) {
+        return space.deleteRange(encodeBound(from), encodeBound(to), options);
+    }
+
+    /**
+     * Calls {@link #deleteRange(Object, Object, WriteOptions)} with the default options.
+     *
+     * @since 0.7
+     */
+    public long deleteRange(@Nullable K from, @Nullable K to) {
+        return deleteRange(from, to, WriteOptions.defaults());
+    }
+
+    /**
      * Deletes the keys that {@link #prefix(Object)} matches. Like {@link Stave#deletePrefix(byte[])}, it is not atomic.
      *
      * @param prefix what the keys begin with
@@ -241,6 +286,15 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
      */
     public long deletePrefix(K prefix) {
         return space.deletePrefix(keys.encode(prefix));
+    }
+
+    /**
+     * Like {@link #deletePrefix(Object)}, with options for these writes.
+     *
+     * @since 0.7
+     */
+    public long deletePrefix(K prefix, WriteOptions options) {
+        return space.deletePrefix(keys.encode(prefix), options);
     }
 
     /**
@@ -253,12 +307,49 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
     }
 
     /**
+     * Like {@link #deletePrefix(Object, Codec)}, with options for these writes.
+     *
+     * @since 0.7
+     */
+    public <P> long deletePrefix(P prefix, Codec<P> codec, WriteOptions options) {
+        return space.deletePrefix(reader.encodePrefix(prefix, codec), options);
+    }
+
+    /**
      * Deletes the keys that {@link #prefix(Object, Codec, Object, Codec)} matches, like {@link #deletePrefix(Object)}.
      *
      * @since 0.6
      */
     public <A, B> long deletePrefix(A first, Codec<A> firstCodec, B second, Codec<B> secondCodec) {
         return space.deletePrefix(reader.encodePrefix(first, firstCodec, second, secondCodec));
+    }
+
+    /**
+     * Like {@link #deletePrefix(Object, Codec, Object, Codec)}, with options for these writes.
+     *
+     * @since 0.7
+     */
+    public <A, B> long deletePrefix(
+            A first, Codec<A> firstCodec, B second, Codec<B> secondCodec, WriteOptions options) {
+        return space.deletePrefix(reader.encodePrefix(first, firstCodec, second, secondCodec), options);
+    }
+
+    /**
+     * Deletes all keys, like {@link KeySpace#clear(WriteOptions)}. It is not atomic.
+     *
+     * @since 0.7
+     */
+    public void clear(WriteOptions options) {
+        space.clear(options);
+    }
+
+    /**
+     * Calls {@link #clear(WriteOptions)} with the default options.
+     *
+     * @since 0.7
+     */
+    public void clear() {
+        clear(WriteOptions.defaults());
     }
 
     /**
@@ -334,6 +425,21 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
 
     KeySpace space() {
         return space;
+    }
+
+    DecodingReader<K, V> reader() {
+        return reader;
+    }
+
+    void checkCounters() {
+        if (!counters) {
+            throw new UnsupportedOperationException(
+                    "increment needs Codec.LONG as the value codec; use update instead");
+        }
+    }
+
+    byte @Nullable [] encodeBound(@Nullable K bound) {
+        return bound == null ? null : keys.encode(bound);
     }
 
     Codec<K> keys() {

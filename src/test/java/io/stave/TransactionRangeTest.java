@@ -15,7 +15,7 @@ import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.TestClock;
-import io.stave.engine.write.RangeReads;
+import io.stave.engine.write.ReadSet;
 import io.stave.engine.write.WriteRequest;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -24,12 +24,15 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Random;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -298,7 +301,7 @@ class TransactionRangeTest {
         }
     }
 
-    /** The second count is beyond what a new cursor compares with its range, so it waits instead. */
+    /** The second count is beyond what a new cursor sorts, so it waits before it reads. */
     @ParameterizedTest
     @ValueSource(ints = {0, 5000})
     void writeThatWasPendingWhenTheCursorStartedIsAwaitedAndSeen(int others) throws Exception {
@@ -316,7 +319,7 @@ class TransactionRangeTest {
 
         assertEquals(List.of(10, 15, 20, 30), reader.join());
         assertEquals(1, attemptsWhilePending);
-        assertEquals(others == 0 ? 2 : 1, attempts.get());
+        assertEquals(1, attempts.get());
         assertTrue(pending.join().applied());
     }
 
@@ -400,10 +403,74 @@ class TransactionRangeTest {
         uses.forEach(call -> assertThrows(IllegalStateException.class, call::run));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void loopOfPopsReadsEachEntryOnce(boolean descending) {
+        TypedStave<Integer, Integer> jobs = store.space("jobs").typed(Codec.INTEGER, Codec.INTEGER);
+        int count = 300;
+        IntStream.range(0, count).forEach(job -> jobs.put(job, job));
+        store.runInTransaction(tx -> {
+            TypedRange<Integer, Integer> all = tx.on(jobs).range(null, null);
+            for (int i = 0; i < count; i++) {
+                int job = (descending ? all.descending() : all).first().key();
+                assertEquals(descending ? count - 1 - i : i, job);
+                tx.on(jobs).delete(job);
+            }
+            assertNull(all.first());
+            tx.on(jobs).put(7, 7);
+            assertEquals(7, all.first().key());
+        });
+        assertEquals(count, store.stats().operations().hits());
+    }
+
+    @Test
+    void writeAmongKeysThatALoopHasPoppedConflicts() {
+        assertTrue(conflicts(
+                tx -> {
+                    for (Entry head = all(tx).first(); head != null; head = all(tx).first()) {
+                        tx.delete(head.key());
+                    }
+                },
+                () -> store.put(key(5), VALUE)));
+        assertEquals(List.of(), keys(store.range(null, null)));
+    }
+
+    @Test
+    void randomCursorsPutsAndDeletesMatchASortedSet() {
+        Random random = new Random(1);
+        NavigableSet<Integer> model = new TreeSet<>(List.of(10, 20, 30));
+        for (int round = 0; round < 100; round++) {
+            store.runInTransaction(tx -> {
+                for (int step = 0; step < 40; step++) {
+                    int from = random.nextInt(40);
+                    int to = from + random.nextInt(40);
+                    boolean descending = random.nextBoolean();
+                    NavigableSet<Integer> part = model.subSet(from, true, to, false);
+                    Range range = tx.range(key(from), key(to));
+                    Entry first = (descending ? range.descending() : range).first();
+                    assertEquals(
+                            descending ? part.pollLast() : part.pollFirst(),
+                            first == null ? null : (Integer) (int) first.key()[0]);
+                    if (first != null) {
+                        tx.delete(first.key());
+                    }
+                    int added = random.nextInt(80);
+                    tx.put(key(added), VALUE);
+                    model.add(added);
+                    if (random.nextInt(30) == 0) {
+                        assertEquals(part.size(), tx.deleteRange(key(from), key(to)));
+                        part.clear();
+                    }
+                }
+            });
+            assertEquals(List.copyOf(model), keys(store.range(null, null)));
+        }
+    }
+
     @Test
     void numberOfCursorsIsLimited() {
         store.runInTransaction(tx -> {
-            for (int i = 0; i < RangeReads.MAX_CURSORS; i++) {
+            for (int i = 0; i < ReadSet.MAX_CURSORS; i++) {
                 tx.prefix(key(10)).first();
             }
             assertThrows(IllegalArgumentException.class, () -> all(tx).first());

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.engine.Engine;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.support.Allocations;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.TestClock;
 import java.time.Duration;
@@ -264,6 +265,47 @@ class TransactionTest {
             assertThrows(NullPointerException.class, () -> tx.put(numbers, "a", null));
         });
         assertEquals(5001, store.get(KEY).length);
+    }
+
+    @Test
+    void containsLoadsNoValueButIsValidated() {
+        store.apply(new Batch().put(KEY, new byte[1 << 20]));
+        run(tx -> tx.contains(KEY)); // loads classes
+        long before = Allocations.ofThisThread();
+        run(tx -> tx.put(space, KEY, new byte[tx.contains(KEY) ? 1 : 0]));
+        long allocated = Allocations.ofThisThread() - before;
+        assertTrue(allocated < 1 << 19, allocated + " bytes");
+
+        attempts.set(0);
+        run(tx -> {
+            tx.put(numbers, "present", tx.contains(KEY) ? 1L : 0L);
+            inFirstAttempt(() -> store.delete(KEY));
+        });
+        assertEquals(0L, numbers.get("present"));
+    }
+
+    @Test
+    void valueThatChangesAfterContainsIsAConflictEvenAsTheOnlyRead() {
+        store.put(KEY, KEY);
+        assertTrue(store.<Boolean>transaction(tx -> {
+            attempts.incrementAndGet();
+            boolean present = tx.contains(KEY);
+            inFirstAttempt(() -> store.delete(KEY));
+            return present == (tx.get(KEY) != null);
+        }));
+    }
+
+    @Test
+    void transactionOverTheSizeLimitWritesNothing() {
+        byte[] value = new byte[Stave.MAX_VALUE_LENGTH];
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> run(tx -> {
+                    for (byte i = 1; i <= 4; i++) {
+                        tx.put(new byte[] {i}, value);
+                    }
+                }));
+        assertFalse(store.contains(KEY));
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.stave.StaveReader;
 import io.stave.ValueReader;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.range.Bounds;
 import io.stave.engine.range.LiveKeys;
 import io.stave.engine.range.RangeSource;
 import io.stave.engine.range.SortedKeys;
@@ -193,6 +194,10 @@ abstract class AbstractStoreReader implements StaveReader, NonBlockingReads.Sour
         Range range = StoreRange.of(this::keys, prefix);
         keys.ensureOpen();
         return range;
+    }
+
+    final StoreRange range(Bounds bounds) {
+        return new StoreRange(this::keys, bounds);
     }
 
     /** The store's ordered key index, which snapshots share. */

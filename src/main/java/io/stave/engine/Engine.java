@@ -37,9 +37,10 @@ import io.stave.engine.range.SortedViews;
 import io.stave.engine.range.Timeline;
 import io.stave.engine.read.PointReads;
 import io.stave.engine.spi.SelectiveCheckpoints;
-import io.stave.engine.transaction.RangeClaims;
+import io.stave.engine.transaction.RetryLoop;
+import io.stave.engine.transaction.TransactionContext;
+import io.stave.engine.transaction.TurnQueue;
 import io.stave.engine.write.PutExpiry;
-import io.stave.engine.write.RangeReads;
 import io.stave.engine.write.Write;
 import io.stave.engine.write.Write.Condition;
 import io.stave.engine.write.WriteRequest;
@@ -58,14 +59,14 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** The implementation of {@link Stave}. It validates arguments and delegates to the {@link StoreComponents}. */
-public final class Engine extends AbstractStoreReader implements Stave, SelectiveCheckpoints {
+public final class Engine extends AbstractStoreReader
+        implements Stave, SelectiveCheckpoints, TransactionContext.Source {
 
     final StoreComponents components;
-    final RangeClaims rangeClaims = new RangeClaims();
     private final StoreCloser closer;
     private final Options options;
     private final PutExpiry expiries;
-    private final OptimisticUpdater updates = new OptimisticUpdater();
+    private final TransactionContext transactions;
 
     private Engine(StoreComponents components, Options options) {
         super(
@@ -76,7 +77,17 @@ public final class Engine extends AbstractStoreReader implements Stave, Selectiv
         this.components = components;
         this.closer = new StoreCloser(components);
         this.options = options;
-        this.expiries = new PutExpiry(components.reads, components.clock);
+        this.expiries = new PutExpiry(components.writeQueue, components.reads, components.clock);
+        this.transactions = new TransactionContext(
+                this,
+                components.writeQueue,
+                components.reads,
+                components.clock,
+                components.events,
+                this::range,
+                this::submit,
+                components.blobs::isBlobLength,
+                new TurnQueue());
     }
 
     /** Implements {@link Stave#open(Path, Options)}. */
@@ -166,7 +177,12 @@ public final class Engine extends AbstractStoreReader implements Stave, Selectiv
 
     @Override
     public byte @Nullable [] update(byte[] key, UnaryOperator<byte @Nullable []> function, WriteOptions writeOptions) {
-        return updates.update(this, key, function, writeOptions);
+        return RetryLoop.update(this, key, function, writeOptions);
+    }
+
+    @Override
+    public TransactionContext transactions() {
+        return transactions;
     }
 
     @Override
@@ -181,9 +197,7 @@ public final class Engine extends AbstractStoreReader implements Stave, Selectiv
 
     private long setExpiry(KeyBytes key, @Nullable Instant expiry, WriteOptions writeOptions) {
         long millis = ExpiryClock.millis(expiry);
-        for (PointReads.Stored there = components.reads.points().stored(key);
-                there != null;
-                there = components.reads.points().stored(key)) {
+        for (PointReads.Stored there = expiries.stored(key); there != null; there = expiries.stored(key)) {
             ByteBuffer value = ByteBuffer.wrap(there.value());
             Fingerprint fingerprint = components.reads.fingerprint(key);
             Durability durability = durability(writeOptions);
@@ -278,28 +292,24 @@ public final class Engine extends AbstractStoreReader implements Stave, Selectiv
 
     @Override
     public BatchResult apply(Batch batch, WriteOptions writeOptions) {
-        return apply(batch, null, writeOptions);
-    }
-
-    /** Applies a batch only if the ranges that its transaction has read, if any, are unchanged too. */
-    BatchResult apply(Batch batch, @Nullable RangeReads ranges, WriteOptions writeOptions) {
         Object jfrEvent = components.events.beginOperation();
         try {
             WriteRequest request = batch(batch, writeOptions);
-            if (ranges != null) {
-                request.require(ranges);
-            }
-            for (boolean refused = true; refused; ) {
-                try {
-                    long unused = components.writeQueue.write(request);
-                    refused = false;
-                } catch (StoreFullException e) {
-                    awaitRoom(request.onlyDeletes(), e);
-                }
-            }
+            submit(request);
             return request.result();
         } finally {
             components.events.ended(jfrEvent, "apply");
+        }
+    }
+
+    private void submit(WriteRequest request) {
+        while (true) {
+            try {
+                long unused = components.writeQueue.write(request);
+                return;
+            } catch (StoreFullException e) {
+                awaitRoom(request.onlyDeletes(), e);
+            }
         }
     }
 

@@ -26,6 +26,7 @@ import io.stave.engine.image.ImageSaver;
 import io.stave.engine.image.TableWriter;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.KeyDirectory;
+import io.stave.engine.lock.Leadership;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.HintProducer;
 import io.stave.engine.log.PeriodicSync;
@@ -175,6 +176,7 @@ public final class StoreComponents {
                 recovered.hash(),
                 clock,
                 reads,
+                new Leadership(),
                 hints,
                 space,
                 sizing,

@@ -47,6 +47,7 @@ public final class OperationWorkload {
         DELETE,
         COMPARE_AND_SET,
         ASYNC,
+        PENDING_READ,
         SYNC,
         SEAL,
         MERGE
@@ -174,6 +175,11 @@ public final class OperationWorkload {
             case ASYNC ->
                 write(TARGET, 3, VALUE_LENGTH, value -> store.putAsync(key, value)
                         .join());
+            case PENDING_READ ->
+                write(TARGET, 3, VALUE_LENGTH, value -> {
+                    var unused = store.putAsync(key, value);
+                    return store.transaction(tx -> tx.getEntry(key)).version();
+                });
             case SYNC ->
                 write(TARGET, 3, VALUE_LENGTH, value -> {
                     long written = store.put(key, value, UNSYNCED);

@@ -76,8 +76,10 @@ final class Writer implements Runnable {
 
     private void step(int key) {
         int choice = random.nextInt(100);
-        if (choice < 35) {
+        if (choice < 30) {
             put(key);
+        } else if (choice < 35) {
+            readPendingPut(key);
         } else if (choice < 43) {
             batch();
         } else if (choice < 50) {
@@ -106,6 +108,20 @@ final class Writer implements Runnable {
         WriteOptions how = random.nextInt(6) == 0 ? WriteOptions.defaults().timeToLive(LATER) : WriteOptions.defaults();
         journal.put(key, c, length);
         apply(key, c, length, () -> store.put(Values.key(key), Values.value(key, c, length), how));
+    }
+
+    /** A transaction that returns a pending put acknowledges it, so this does not wait for the put itself. */
+    private void readPendingPut(int key) {
+        int length = Math.min(anyLength(), 4096);
+        long c = ++count;
+        byte[] value = Values.value(key, c, length);
+        long before = know(key).version;
+        journal.put(key, c, length);
+        apply(key, c, length, () -> {
+            CompletableFuture<Long> put = store.putAsync(Values.key(key), value);
+            Entry seen = store.transaction(tx -> tx.getEntry(Values.key(key)));
+            return seen != null && seen.version() != before ? seen.version() : join(put);
+        });
     }
 
     /** Sets or clears the expiry of the current value. */

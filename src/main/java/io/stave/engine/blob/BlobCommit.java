@@ -19,7 +19,7 @@ public final class BlobCommit {
     public BlobCommit(ReadPath reads, WriteQueue writeQueue, ExpiryClock clock, ReplacedBlobs replaced) {
         this.reads = reads;
         this.writeQueue = writeQueue;
-        this.expiries = new PutExpiry(reads, clock);
+        this.expiries = new PutExpiry(writeQueue, reads, clock);
         this.replaced = replaced;
     }
 

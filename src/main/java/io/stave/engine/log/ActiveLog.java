@@ -12,6 +12,7 @@ import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.lock.Leadership;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.Segment;
@@ -52,6 +53,8 @@ public final class ActiveLog implements AutoCloseable {
     // Oldest first; the last one is the active segment, if there is one.
     private final CopyOnWriteArrayList<SegmentAppender> unsealed = new CopyOnWriteArrayList<>();
 
+    private final Leadership leadership;
+
     // Leader only.
     private final HintBudget budget = new HintBudget();
     private @Nullable SegmentAppender active;
@@ -61,6 +64,7 @@ public final class ActiveLog implements AutoCloseable {
     private @Nullable SegmentAppender unused;
 
     public ActiveLog(WriteContext store, long segmentLength, HintProducer hints, Sealer sealer) {
+        this.leadership = store.leadership();
         this.directory = store.directory();
         this.manifestEditor = store.manifestEditor();
         this.segments = store.segments();
@@ -105,6 +109,7 @@ public final class ActiveLog implements AutoCloseable {
      * @param forced whether the group will be fsynced next
      */
     public Segment append(GroupRecords group, boolean forced) {
+        assert leadership.isHeld();
         SegmentAppender appender;
         long bytes = (long) group.bytes() + RecordFormat.HEADER_LENGTH;
         try {
@@ -195,6 +200,11 @@ public final class ActiveLog implements AutoCloseable {
 
     /** Closes the active segment for background sealing. The next append starts a new one. Leader only. */
     public void roll() {
+        assert leadership.isHeld();
+        closeActive();
+    }
+
+    private void closeActive() {
         SegmentAppender last = active;
         if (last != null) {
             active = null;
@@ -296,6 +306,7 @@ public final class ActiveLog implements AutoCloseable {
      * marker itself is not synced: what it states is true whether or not it survives a crash. Leader only.
      */
     public void appendSyncMarker() {
+        assert leadership.isHeld();
         SegmentAppender appender = active;
         int bytes = RecordFormat.SYNC_MARKER_LENGTH;
         ByteBuffer marker = ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -374,7 +385,7 @@ public final class ActiveLog implements AutoCloseable {
     /** Rolls for the last time and submits everything for sealing. The preallocated segment is dropped. */
     public void end() {
         unused = next.end();
-        roll();
+        closeActive();
         if (unused != null) {
             unsealed.add(unused);
             sealRemaining();

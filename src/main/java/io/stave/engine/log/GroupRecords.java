@@ -1,5 +1,6 @@
 package io.stave.engine.log;
 
+import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.hint.HintWriter;
 import io.stave.engine.format.segment.RecordFormat;
@@ -393,10 +394,28 @@ public final class GroupRecords {
         return copy;
     }
 
+    /** Whether record {@code i} has this key, and not just its fingerprint. */
+    public boolean hasKey(int i, KeyBytes wanted) {
+        int keyAt = RecordFormat.keyOffset(at[i], RecordFormat.flags(records, at[i]));
+        int keyEnd = keyAt + RecordFormat.keyLength(records, at[i]);
+        return Arrays.equals(
+                records.array(), keyAt, keyEnd, wanted.array(), wanted.offset(), wanted.offset() + wanted.length());
+    }
+
+    public boolean isBlob(int i) {
+        return !isTombstone(i) && (flags[i] & Location.BLOB) != 0;
+    }
+
+    /** Returns a copy of the value of put {@code i}. */
+    public byte[] copyValue(int i) {
+        int recordEnd = at[i] + length[i];
+        return Arrays.copyOfRange(records.array(), recordEnd - RecordFormat.valueLength(records, at[i]), recordEnd);
+    }
+
     /** The blob that record {@code i} refers to, or null if its value is inline. */
     @Nullable
     public BlobReference blob(int i) {
-        if (isTombstone(i) || (flags[i] & Location.BLOB) == 0) {
+        if (!isBlob(i)) {
             return null;
         }
         int recordFlags = RecordFormat.flags(records, at[i]);

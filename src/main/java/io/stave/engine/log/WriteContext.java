@@ -11,6 +11,7 @@ import io.stave.engine.disk.SegmentSizing;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.KeyHash;
+import io.stave.engine.lock.Leadership;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.HintBuilder;
 import io.stave.engine.segments.LiveSegments;
@@ -32,6 +33,7 @@ public record WriteContext(
         KeyHash hash,
         ExpiryClock clock,
         ReadPath reads,
+        Leadership leadership,
         HintBuilder hints,
         DiskSpace space,
         SegmentSizing sizing,

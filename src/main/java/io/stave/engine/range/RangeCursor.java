@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Iterates over the keys of a range and looks each one up. Its position is just the last key, so if a merge deletes a
  * segment that it is reading, it reopens the rest of the range.
  */
-final class RangeCursor<T> implements Range.Cursor<T>, ExpiryCursor {
+public final class RangeCursor<T> implements Range.Cursor<T>, ExpiryCursor {
 
     private final RangeSource source;
     private final Lookup<T> look;
@@ -40,12 +40,12 @@ final class RangeCursor<T> implements Range.Cursor<T>, ExpiryCursor {
     private boolean closed;
 
     /** Looks up a key. Returns the cursor's element, or null if the key is absent. */
-    interface Lookup<T> {
+    public interface Lookup<T> {
         @Nullable
         T at(MergedKeys keys) throws IOException;
     }
 
-    RangeCursor(RangeSource source, Bounds bounds, Lookup<T> look) {
+    public RangeCursor(RangeSource source, Bounds bounds, Lookup<T> look) {
         this.source = source;
         this.bounds = bounds;
         this.look = look;

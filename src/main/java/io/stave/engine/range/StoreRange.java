@@ -2,6 +2,8 @@ package io.stave.engine.range;
 
 import io.stave.Entry;
 import io.stave.Range;
+import io.stave.engine.read.Extent;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -11,7 +13,7 @@ public final class StoreRange implements Range {
     private final Supplier<RangeSource> sources;
     private final Bounds bounds;
 
-    private StoreRange(Supplier<RangeSource> sources, Bounds bounds) {
+    public StoreRange(Supplier<RangeSource> sources, Bounds bounds) {
         this.sources = sources;
         this.bounds = bounds;
     }
@@ -38,15 +40,32 @@ public final class StoreRange implements Range {
 
     @Override
     public Cursor<byte[]> keys() {
-        RangeSource source = sources.get();
-        return new RangeCursor<>(
-                source, bounds, keys -> source.contains(keys) ? keys.key().clone() : null);
+        return keys(key -> false);
     }
 
     @Override
     public Cursor<Entry> entries() {
+        return entries(key -> false);
+    }
+
+    /** Like {@link #keys()}, but passes over the skipped keys without looking them up. */
+    public Cursor<byte[]> keys(Predicate<byte[]> skipped) {
+        RangeSource source = sources.get();
+        return new RangeCursor<>(
+                source,
+                bounds,
+                keys -> !skipped.test(keys.key()) && source.contains(keys)
+                        ? keys.key().clone()
+                        : null);
+    }
+
+    /** Like {@link #entries()}, but passes over the skipped keys without looking them up. */
+    public Cursor<Entry> entries(Predicate<byte[]> skipped) {
         RangeSource source = sources.get();
         CursorReadAhead ahead = new CursorReadAhead(source.readAhead());
-        return new RangeCursor<>(source, bounds, keys -> source.entry(keys, ahead.advance(keys)));
+        return new RangeCursor<>(source, bounds, keys -> {
+            Extent fetched = ahead.advance(keys);
+            return skipped.test(keys.key()) ? null : source.entry(keys, fetched);
+        });
     }
 }

@@ -195,6 +195,32 @@ public final class PointReads {
         return new Entry(copy(key), value, scratch.reader.sequence(), ExpiryClock.instant(scratch.reader.expiry()));
     }
 
+    /** Reads a key's value with its version and location. */
+    public VersionedValue versioned(KeyBytes key) {
+        Scratch scratch = scratchFor(key);
+        byte[] value = get(key, scratch, null);
+        return value == null ? VersionedValue.ABSENT : VersionedValue.of(value, lastRecord(scratch));
+    }
+
+    /** Like {@link #versioned}, without the value, which is not read if it is long. */
+    public VersionedValue version(KeyBytes key) {
+        Scratch scratch = scratchFor(key);
+        int slot = epoch.enter();
+        try {
+            for (Segment segment = locate(scratch, key); segment != null; segment = locate(scratch, key)) {
+                ObservedVersion record = peek(scratch, segment, key);
+                if (!expired(scratch, record.expiry())) {
+                    return VersionedValue.of(null, record);
+                }
+            }
+            return VersionedValue.ABSENT;
+        } catch (CorruptionException e) {
+            throw events.corruption(e.withKey(copy(key)));
+        } finally {
+            epoch.exit(slot);
+        }
+    }
+
     /**
      * Passes a view of the value to {@code reader}. The callback runs outside the epoch, so a slow one pins only the
      * mapping it reads.
@@ -285,7 +311,17 @@ public final class PointReads {
         RecordReader reader = scratch.reader;
         byte[] fetched = fetch(segment, at.offset, at.length);
         reader.verify(segment, at.offset, at.length, fetched, key.array(), key.offset(), key.length());
-        return new ObservedVersion(at.segment, at.offset, reader.sequence(), reader.expiry());
+        return lastRecord(scratch);
+    }
+
+    private static ObservedVersion lastRecord(Scratch scratch) {
+        Location at = scratch.location;
+        return new ObservedVersion(at.segment, at.offset, scratch.reader.sequence(), scratch.reader.expiry());
+    }
+
+    /** Counts a read that a pending write has served. */
+    public void count(boolean hit) {
+        (hit ? counters.hits : counters.misses).increment();
     }
 
     /** Removes the last miss from the statistics, because the key came from a dead record and not from a caller. */
@@ -317,8 +353,8 @@ public final class PointReads {
                 RuntimeException failure =
                         e instanceof CorruptionException damage ? events.corruption(damage.withKey(copy(key))) : e;
                 if (evenIfDamaged) {
-                    // A damaged record can still be deleted.
-                    return new ObservedVersion(at.segment, at.offset, 0, RecordFormat.NO_EXPIRY);
+                    // A damaged record can still be deleted. Its version matches no condition.
+                    return new ObservedVersion(at.segment, at.offset, -1, RecordFormat.NO_EXPIRY);
                 }
                 throw failure;
             }

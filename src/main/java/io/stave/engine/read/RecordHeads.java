@@ -53,6 +53,7 @@ public final class RecordHeads {
         int keyAt = RecordFormat.keyOffset(0, flags);
         int keyEnd = keyAt + key.length();
         if (keyEnd > length
+                || RecordFormat.sequence(head, 0) <= 0
                 || RecordFormat.keyLength(head, 0) != key.length()
                 || RecordFormat.valueLength(head, 0) != length - keyEnd
                 || !Arrays.equals(bytes, keyAt, keyEnd, key.array(), key.offset(), key.offset() + key.length())) {

@@ -17,7 +17,7 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link BlobReader} over an in-memory value or a blob file. */
-final class ValueChannel implements BlobReader {
+public final class ValueChannel implements BlobReader {
 
     private final Source source;
     private final long version;
@@ -32,12 +32,12 @@ final class ValueChannel implements BlobReader {
     }
 
     /** Creates a reader over a value that was copied into memory. */
-    static ValueChannel of(byte[] value, long version, @Nullable Instant expiry) {
+    public static ValueChannel of(byte[] value, long version, @Nullable Instant expiry) {
         return new ValueChannel(new InMemory(value), version, expiry);
     }
 
     /** Creates a reader over a blob. */
-    static ValueChannel of(BlobFile blob, EventDispatcher events, long version, @Nullable Instant expiry) {
+    public static ValueChannel of(BlobFile blob, EventDispatcher events, long version, @Nullable Instant expiry) {
         return new ValueChannel(new InBlob(blob, events), version, expiry);
     }
 

@@ -1,5 +1,6 @@
 package io.stave.engine.snapshot;
 
+import io.stave.BlobReader;
 import io.stave.Entry;
 import io.stave.SnapshotOverflowException;
 import io.stave.StaveException;
@@ -14,11 +15,13 @@ import io.stave.engine.io.ReadableFile;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.range.SortedKeys;
+import io.stave.engine.read.ValueChannel;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.RecordReader;
 import io.stave.engine.segments.Segment;
 import java.io.Closeable;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
@@ -231,6 +234,14 @@ final class OpenSnapshot {
             value = snapshots.blobs().readAll(snapshots.blobs().open(value));
         }
         return new Entry(record.key(), value, record.sequence(), ExpiryClock.instant(record.expiry()));
+    }
+
+    /** Opens a record's value for streaming. The reader outlives the snapshot. */
+    BlobReader reader(RecordCursor record) {
+        Instant expiry = ExpiryClock.instant(record.expiry());
+        return record.kind() == RecordFormat.BLOB
+                ? ValueChannel.of(snapshots.blobs().open(record.value()), snapshots.events(), record.sequence(), expiry)
+                : ValueChannel.of(record.value(), record.sequence(), expiry);
     }
 
     /** Returns a recycled scanner, or a new one. */

@@ -1,5 +1,6 @@
 package io.stave.engine.snapshot;
 
+import io.stave.BlobReader;
 import io.stave.Entry;
 import io.stave.Range;
 import io.stave.Snapshot;
@@ -94,6 +95,11 @@ final class SnapshotHandle implements Snapshot {
     @Override
     public @Nullable Entry getEntry(byte[] key) {
         return new SnapshotLookup(this, snapshots, key).entry();
+    }
+
+    @Override
+    public @Nullable BlobReader openReader(byte[] key) {
+        return new SnapshotLookup(this, snapshots, key).reader();
     }
 
     @Override

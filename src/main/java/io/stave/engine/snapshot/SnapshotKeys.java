@@ -18,6 +18,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,7 +92,7 @@ final class SnapshotKeys implements RangeSource {
 
     @Override
     public boolean contains(MergedKeys keys) throws IOException {
-        return newestWasLive(keys) || published(keys) != null;
+        return newestWasLive(keys) || published(keys, RecordCursor::key) != null;
     }
 
     @Override
@@ -102,7 +103,14 @@ final class SnapshotKeys implements RangeSource {
     /** Reads the record again, from the page cache unless the key has changed since the snapshot. */
     @Override
     public @Nullable Entry entry(MergedKeys keys, @Nullable Extent ahead) throws IOException {
-        return newestWasLive(keys) ? read(keys.segment(), keys.offset(), keys.length()) : published(keys);
+        return read(keys, snapshot::entry);
+    }
+
+    /** Converts the record of the current key, or returns null if the key is absent. */
+    <T> @Nullable T read(MergedKeys keys, Function<RecordCursor, T> convert) throws IOException {
+        return newestWasLive(keys)
+                ? read(keys.segment(), keys.offset(), keys.length(), convert)
+                : published(keys, convert);
     }
 
     private boolean newestWasLive(MergedKeys keys) {
@@ -116,19 +124,20 @@ final class SnapshotKeys implements RangeSource {
     /**
      * Returns the previous entry of a key whose latest record was never published because the store stopped, or null.
      */
-    private @Nullable Entry published(MergedKeys keys) throws IOException {
+    private <T> @Nullable T published(MergedKeys keys, Function<RecordCursor, T> convert) throws IOException {
         if (!snapshot.point().partlyPublished()
                 || visibility.locate(KeyBytes.of(keys.key())) == VisibilityCheck.Found.NOWHERE) {
             return null;
         }
         Location at = visibility.location(); // a stopped store no longer changes
-        return read(at.segment, at.offset, at.length);
+        return read(at.segment, at.offset, at.length, convert);
     }
 
-    private @Nullable Entry read(int segment, int offset, int length) throws IOException {
+    private <T> @Nullable T read(int segment, int offset, int length, Function<RecordCursor, T> convert)
+            throws IOException {
         try {
             RecordCursor record = snapshot.read(segment, offset, length);
-            return snapshot.point().hasExpired(record.expiry()) ? null : snapshot.entry(record);
+            return snapshot.point().hasExpired(record.expiry()) ? null : convert.apply(record);
         } catch (CorruptionException e) {
             throw snapshots.corruption(e);
         } catch (IOException e) {

@@ -1,5 +1,6 @@
 package io.stave.engine.snapshot;
 
+import io.stave.BlobReader;
 import io.stave.CorruptionException;
 import io.stave.Entry;
 import io.stave.Range;
@@ -8,7 +9,8 @@ import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.io.FileErrors;
 import io.stave.engine.keydir.Location;
-import io.stave.engine.range.StoreRange;
+import io.stave.engine.range.Bounds;
+import io.stave.engine.range.RangeCursor;
 import io.stave.engine.read.ObservedVersion;
 import io.stave.engine.read.RecordHeads;
 import io.stave.engine.segments.Segment;
@@ -40,7 +42,12 @@ final class SnapshotLookup {
 
     @Nullable
     Entry entry() {
-        return read(visibility.locate(KeyBytes.of(key)), snapshot::entry, Range::entries);
+        return read(visibility.locate(KeyBytes.of(key)), snapshot::entry);
+    }
+
+    @Nullable
+    BlobReader reader() {
+        return read(visibility.locate(KeyBytes.of(key)), snapshot::reader);
     }
 
     boolean exists() {
@@ -53,7 +60,9 @@ final class SnapshotLookup {
         if ((inSnapshot || found == VisibilityCheck.Found.IN_OTHER_SEGMENT) && RecordHeads.isLong(at.length)) {
             return existsByHead(inSnapshot ? snapshot.segment(at.segment) : visibility.segment(), at);
         }
-        return read(found, RecordCursor::key, Range::keys) != null;
+        return found == VisibilityCheck.Found.BY_SEQUENCE
+                ? isListed(SnapshotUndoLog.sequence(at))
+                : read(found, RecordCursor::key) != null;
     }
 
     /** Falls back to the hints, which hold no values either. */
@@ -62,19 +71,18 @@ final class SnapshotLookup {
                 ? null
                 : snapshots.reads().points().head(segment, at.offset, at.length, KeyBytes.of(key));
         if (head == null || head.version() > snapshot.point().sequence()) {
-            return search(SnapshotKeys.ANY_SEQUENCE, Range::keys) != null;
+            return isListed(SnapshotKeys.ANY_SEQUENCE);
         }
         return !snapshot.point().hasExpired(head.expiry());
     }
 
-    private <T> @Nullable T read(
-            VisibilityCheck.Found found, Function<RecordCursor, T> convert, Function<Range, Range.Cursor<T>> scan) {
+    private <T> @Nullable T read(VisibilityCheck.Found found, Function<RecordCursor, T> convert) {
         Location at = visibility.location();
         if (found == VisibilityCheck.Found.NOWHERE) {
             return null;
         }
         if (found == VisibilityCheck.Found.BY_SEQUENCE) {
-            return search(SnapshotUndoLog.sequence(at), scan);
+            return search(SnapshotUndoLog.sequence(at), convert);
         }
         try {
             RecordCursor record = found == VisibilityCheck.Found.IN_SNAPSHOT
@@ -91,7 +99,7 @@ final class SnapshotLookup {
         } finally {
             Reference.reachabilityFence(handle);
         }
-        return search(SnapshotKeys.ANY_SEQUENCE, scan);
+        return search(SnapshotKeys.ANY_SEQUENCE, convert);
     }
 
     /** Returns null if the copy is gone or damaged. The snapshot still has the original. */
@@ -113,10 +121,18 @@ final class SnapshotLookup {
                 && Arrays.equals(record.buffer().array(), keyAt, keyAt + record.keyLength(), key, 0, key.length);
     }
 
-    private <T> @Nullable T search(long sequence, Function<Range, Range.Cursor<T>> scan) {
-        byte[] successor = Arrays.copyOf(key, key.length + 1);
-        Range range = StoreRange.between(() -> new SnapshotKeys(handle, snapshots, sequence), key, successor);
-        try (Range.Cursor<T> found = scan.apply(range)) {
+    private boolean isListed(long sequence) {
+        SnapshotKeys source = new SnapshotKeys(handle, snapshots, sequence);
+        return first(source, keys -> source.contains(keys) ? key : null) != null;
+    }
+
+    private <T> @Nullable T search(long sequence, Function<RecordCursor, T> convert) {
+        SnapshotKeys source = new SnapshotKeys(handle, snapshots, sequence);
+        return first(source, keys -> source.read(keys, convert));
+    }
+
+    private <T> @Nullable T first(SnapshotKeys source, RangeCursor.Lookup<T> lookup) {
+        try (Range.Cursor<T> found = new RangeCursor<>(source, Bounds.only(key), lookup)) {
             return found.hasNext() ? found.next() : null;
         }
     }

@@ -168,6 +168,10 @@ public final class Snapshots {
         return reads;
     }
 
+    EventDispatcher events() {
+        return events;
+    }
+
     BlobFiles blobs() {
         return blobs;
     }

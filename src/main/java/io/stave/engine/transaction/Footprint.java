@@ -1,7 +1,7 @@
 package io.stave.engine.transaction;
 
 import io.stave.engine.range.Bounds;
-import io.stave.engine.write.RangeReads;
+import io.stave.engine.write.ReadSet;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -27,10 +27,21 @@ final class Footprint {
 
     /** Adds the keys of an attempt, and with {@code wholeRanges} also those that its cursors did not reach. */
     Footprint with(TransactionAttempt attempt, boolean wholeRanges) {
-        RangeReads ranges = attempt.rangesRead();
+        ReadSet ranges = attempt.rangesRead();
         return new Footprint(
                 union(read, attempt.keysRead(), ranges == null ? List.of() : ranges.parts(wholeRanges)),
                 union(written, attempt.keysWritten(), List.of()));
+    }
+
+    /** Whether a write of one of these keys invalidates the reads. */
+    @SuppressWarnings("ByteBufferBackingArray") // an attempt wraps whole arrays
+    boolean readsAny(Set<ByteBuffer> keys) {
+        for (ByteBuffer key : keys) {
+            if (intersect(Bounds.only(key.array()), read)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Whether either can invalidate the other. */
@@ -62,14 +73,18 @@ final class Footprint {
             return intersect(other, one);
         }
         for (Bounds range : one) {
-            int at = Collections.binarySearch(other, range, BY_START);
-            int after = -at - 1;
-            if (at >= 0
-                    || (after > 0 && other.get(after - 1).contains(range.from()))
-                    || (after < other.size() && range.contains(other.get(after).from()))) {
+            if (intersect(range, other)) {
                 return true;
             }
         }
         return false;
+    }
+
+    private static boolean intersect(Bounds range, List<Bounds> sorted) {
+        int at = Collections.binarySearch(sorted, range, BY_START);
+        int after = -at - 1;
+        return at >= 0
+                || (after > 0 && sorted.get(after - 1).contains(range.from()))
+                || (after < sorted.size() && range.contains(sorted.get(after).from()));
     }
 }

@@ -1,6 +1,6 @@
 package io.stave.engine.transaction;
 
-import io.stave.Batch;
+import io.stave.BlobReader;
 import io.stave.Entry;
 import io.stave.Range;
 import io.stave.ReadView;
@@ -8,69 +8,70 @@ import io.stave.Stave;
 import io.stave.Transaction;
 import io.stave.WriteOptions;
 import io.stave.engine.common.ExpiryClock;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.range.Bounds;
-import io.stave.engine.write.RangeReads;
+import io.stave.engine.read.ValueChannel;
+import io.stave.engine.read.VersionedValue;
+import io.stave.engine.write.ReadSet;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** One run of a transaction's function: what it has read, and its buffered writes. {@link Transaction} wraps it. */
-@SuppressWarnings("ByteBufferBackingArray") // keys wrap whole arrays
+/**
+ * One run of the function of a transaction or update: what it has read, and its buffered writes. {@link Transaction}
+ * wraps it.
+ */
 public final class TransactionAttempt implements ReadView, AutoCloseable {
 
-    private static final Value ABSENT = new Value(null, Stave.NO_VERSION, WriteOptions.defaults());
-
-    private final Stave store;
-    private final ExpiryClock clock;
-    private final @Nullable RangeReads ranges;
+    private final Backend backend;
     private final Thread owner = Thread.currentThread();
-    private final Map<ByteBuffer, Value> reads = new HashMap<>();
-    private final Map<ByteBuffer, Value> writes = new LinkedHashMap<>();
+    private final Map<ByteBuffer, VersionedValue> reads = new HashMap<>();
+    private final WriteBuffer writes = new WriteBuffer();
     private final List<TransactionCursor<?>> cursors = new ArrayList<>();
 
-    /** The keys of {@link #writes} in order. Built for the first cursor, so that other transactions do not sort. */
-    private @Nullable NavigableSet<byte[]> sortedWrites;
+    /** The size of {@link #reads}, as a batch counts its conditions. */
+    private long readBytes;
 
-    /** The keys and values in {@link #writes}. */
-    private long writtenBytes;
+    /** Whether a key has changed between a read of its presence and one of its value. */
+    private boolean inconsistent;
 
     private boolean ended;
 
-    /**
-     * Starts an attempt on this thread.
-     *
-     * @param ranges null for an application's implementation of {@link Stave}, whose writes cannot be watched
-     */
-    public TransactionAttempt(Stave store, ExpiryClock clock, @Nullable RangeReads ranges) {
-        this.store = store;
-        this.clock = clock;
-        this.ranges = ranges;
+    /** Starts an attempt on this thread. */
+    TransactionAttempt(Backend backend) {
+        this.backend = backend;
     }
 
     @Override
     public byte @Nullable [] get(byte[] key) {
-        byte[] value = current(copyKey(key)).bytes;
+        byte[] value = take(key);
         return value == null ? null : value.clone();
+    }
+
+    /** Like {@link #get}, but without a copy, for a caller that reads the value only once. */
+    byte @Nullable [] take(byte[] key) {
+        return current(key, true).bytes();
     }
 
     @Override
     public @Nullable Entry getEntry(byte[] key) {
-        return entry(key, current(copyKey(key)));
+        return entry(key, current(key, true));
     }
 
     @Override
     public boolean contains(byte[] key) {
-        return current(copyKey(key)).bytes != null;
+        return current(key, false).isPresent();
+    }
+
+    @Override
+    public @Nullable BlobReader openReader(byte[] key) {
+        Entry entry = getEntry(key);
+        return entry == null ? null : ValueChannel.of(entry.value(), entry.version(), entry.expiry());
     }
 
     @Override
@@ -83,29 +84,20 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
         return range(Bounds.of(prefix));
     }
 
-    private Range range(Bounds bounds) {
+    private TransactionRange range(Bounds bounds) {
         ensureUsable();
-        if (ranges == null) {
-            throw new UnsupportedOperationException(store.getClass().getName()
-                    + " cannot validate ranges in a transaction: it must delegate transaction, space and typed to the"
-                    + " store that Stave.open returned");
+        if (!(backend instanceof EngineBackend engine)) {
+            throw new UnsupportedOperationException(
+                    "this implementation of Stave cannot validate ranges in a"
+                            + " transaction: it must delegate transaction, space and typed to the store that Stave.open returned");
         }
-        return new TransactionRange(this, store, ranges, bounds);
+        return new TransactionRange(this, engine, bounds);
     }
 
     /** Buffers a put, or a delete if the value is null. */
     public void write(byte[] key, byte @Nullable [] value, WriteOptions options) {
-        ByteBuffer copy = copyKey(key);
-        Value next = value == null ? ABSENT : put(copy, value, options);
-        Value replaced = writes.put(copy, next);
-        writtenBytes += next.length() + (replaced == null ? key.length : -replaced.length());
-        if (sortedWrites != null) {
-            sortedWrites.add(copy.array());
-        }
-    }
-
-    private Value put(ByteBuffer key, byte[] value, WriteOptions options) {
-        if (value.length > Stave.MAX_VALUE_LENGTH) {
+        check(key);
+        if (value != null && value.length > Stave.MAX_VALUE_LENGTH) {
             throw new IllegalArgumentException("value of " + value.length + " bytes exceeds the limit of "
                     + Stave.MAX_VALUE_LENGTH + " in a transaction");
         }
@@ -113,15 +105,54 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
             throw new IllegalArgumentException("durability applies to the whole transaction: pass "
                     + options.durability() + " to Stave.transaction instead");
         }
-        Value previous = options.keepExpiry() ? current(key) : ABSENT;
-        WriteOptions expiry = previous.bytes == null ? options.keepExpiry(false) : previous.expiry;
-        return new Value(value.clone(), Transaction.UNCOMMITTED_VERSION, expiry);
+        buffer(key, value == null ? null : value.clone(), options);
+    }
+
+    /** Like {@link #write}, but without its limits, and the value is retained. */
+    void buffer(byte[] key, byte @Nullable [] value, WriteOptions options) {
+        writes.put(key.clone(), value == null ? BufferedWrite.DELETE : new BufferedWrite(value, expiry(key, options)));
+    }
+
+    private WriteOptions expiry(byte[] key, WriteOptions options) {
+        if (!options.keepExpiry()) {
+            return options;
+        }
+        BufferedWrite written = writes.get(key);
+        if (written != null) {
+            return written.value() == null ? options.keepExpiry(false) : written.expiry();
+        }
+        VersionedValue stored = stored(key, false);
+        return stored.isPresent()
+                ? WriteOptions.defaults().expiry(ExpiryClock.instant(stored.expiry()))
+                : options.keepExpiry(false);
+    }
+
+    /** Buffers a delete of each key in a range, or of none if they would not fit. Returns their number. */
+    public long deleteRange(byte @Nullable [] from, byte @Nullable [] to) {
+        Bounds bounds = Bounds.between(from, to);
+        List<byte[]> keys = new ArrayList<>();
+        long bytes = readBytes + writes.bytes();
+        try (Range.Cursor<byte[]> cursor = range(bounds).keys()) {
+            for (byte[] key : cursor) {
+                BufferedWrite replaced = writes.get(key);
+                bytes += BufferedWrite.DELETE.bytes(key.length) - (replaced == null ? 0 : replaced.bytes(key.length));
+                if (bytes > Stave.MAX_BATCH_BYTES) {
+                    throw new IllegalArgumentException("deleting the range would exceed the limit of "
+                            + Stave.MAX_BATCH_BYTES + " bytes per transaction, after " + keys.size() + " keys: delete"
+                            + " smaller ranges, or delete it outside a transaction, which is not atomic");
+                }
+                keys.add(key);
+            }
+        }
+        keys.forEach(key -> writes.put(key, BufferedWrite.DELETE));
+        writes.hide(bounds);
+        return keys.size();
     }
 
     // ---- for the retry loop
 
     /** Runs the function, and then closes its cursors and rejects all further reads and writes. */
-    public <R extends @Nullable Object> R run(Function<TransactionAttempt, R> function) {
+    <R extends @Nullable Object> R run(Function<TransactionAttempt, R> function) {
         try {
             return function.apply(this);
         } finally {
@@ -130,62 +161,88 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
         }
     }
 
+    /** Throws if the attempt is too large to commit. */
+    void checkSize() {
+        long bytes = readBytes + writes.bytes();
+        if (bytes > Stave.MAX_BATCH_BYTES) {
+            throw new IllegalArgumentException("the writes of the transaction and the keys that it has read take "
+                    + bytes + " bytes, which exceeds the limit of " + Stave.MAX_BATCH_BYTES);
+        }
+    }
+
     /**
      * Returns the version at which a key was read, or null if it was not read. For a key in a range, which any write
      * invalidates, that is some version of a present key.
      */
-    public @Nullable Long versionRead(ByteBuffer key) {
-        if (ranges != null && !ranges.isEmpty()) {
+    @Nullable
+    Long versionRead(ByteBuffer key) {
+        ReadSet ranges = rangesRead();
+        if (ranges != null) {
             byte[] bytes = new byte[key.remaining()];
             key.get(key.position(), bytes);
             if (ranges.mayRead(bytes)) {
                 return Transaction.UNCOMMITTED_VERSION;
             }
         }
-        Value read = reads.get(key);
-        return read == null ? null : read.version;
+        VersionedValue read = reads.get(key);
+        return read == null ? null : read.version();
     }
 
-    /** The keys that were read one by one. */
-    public Set<ByteBuffer> keysRead() {
-        return Collections.unmodifiableSet(reads.keySet());
+    /** Whether a key that was read has been written since. */
+    boolean hasChanged(byte[] key) {
+        return backend.reread(key, false).version() != stored(key, false).version();
     }
 
-    public Set<ByteBuffer> keysWritten() {
-        return Collections.unmodifiableSet(writes.keySet());
+    /** The keys that were read one by one. Must not be modified. */
+    Set<ByteBuffer> keysRead() {
+        return reads.keySet();
+    }
+
+    /** Must not be modified. */
+    Set<ByteBuffer> keysWritten() {
+        return writes.all().keySet();
     }
 
     /** The ranges that were read, or null if there are none. */
-    public @Nullable RangeReads rangesRead() {
-        return ranges == null || ranges.isEmpty() ? null : ranges;
+    @Nullable
+    ReadSet rangesRead() {
+        return backend instanceof EngineBackend engine && engine.reads().hasRanges() ? engine.reads() : null;
     }
 
-    /** Returns a batch without writes that applies only if the keys that were read one by one are still current. */
-    public Batch validation() {
-        Batch batch = new Batch();
-        reads.forEach((key, read) -> batch.require(key, read.version));
-        return batch;
+    /** Returns false after a conflict. Otherwise the writes, and everything that was read, are acknowledged. */
+    boolean commit(WriteOptions options, Runnable onAdmission) {
+        if (writes.all().isEmpty() && !reads.isEmpty()) {
+            return validate(onAdmission);
+        }
+        return !inconsistent && backend.commit(writes.all(), options, onAdmission);
     }
 
-    /** Returns the batch that commits this attempt. */
-    public Batch toBatch() {
-        Batch batch = validation();
-        writes.forEach((key, write) -> {
-            if (write.bytes == null) {
-                batch.delete(key);
-            } else {
-                batch.put(key, ByteBuffer.wrap(write.bytes), write.expiry);
-            }
-        });
-        return batch;
+    /** Like {@link #commit}, without the writes. */
+    boolean validate(Runnable onAdmission) {
+        if (inconsistent) {
+            return false;
+        }
+        if (reads.size() <= 1 && rangesRead() == null) { // a single read is consistent by itself
+            onAdmission.run();
+            return awaitPending();
+        }
+        return backend.commit(Map.of(), WriteOptions.defaults(), onAdmission);
+    }
+
+    /** See {@link Backend#hasReadPending}. */
+    boolean hasReadPending() {
+        return backend.hasReadPending();
+    }
+
+    /** See {@link Backend#awaitPending}. */
+    boolean awaitPending() {
+        return backend.awaitPending();
     }
 
     /** Stops watching the ranges. */
     @Override
     public void close() {
-        if (ranges != null) {
-            ranges.close();
-        }
+        backend.close();
     }
 
     // ---- for cursors
@@ -195,27 +252,8 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
         cursors.add(cursor);
     }
 
-    /** Returns the first key within the bounds that this attempt has put or deleted, or null. */
-    byte @Nullable [] firstWritten(Bounds bounds) {
-        if (writtenBytes > Stave.MAX_BATCH_BYTES) { // ends a loop that keeps putting keys ahead of its cursor
-            throw new IllegalArgumentException("the writes of the transaction exceed " + Stave.MAX_BATCH_BYTES
-                    + " bytes; note that a cursor also returns the keys that are put ahead of it");
-        }
-        if (writes.isEmpty()) {
-            return null;
-        }
-        NavigableSet<byte[]> sorted = sortedWrites == null ? sortWrites() : sortedWrites;
-        byte[] to = bounds.to();
-        byte[] first =
-                !bounds.descending() ? sorted.ceiling(bounds.from()) : to == null ? sorted.last() : sorted.lower(to);
-        return first != null && bounds.contains(first) ? first : null;
-    }
-
-    private NavigableSet<byte[]> sortWrites() {
-        NavigableSet<byte[]> sorted = new TreeSet<>(Arrays::compareUnsigned);
-        writes.keySet().forEach(key -> sorted.add(key.array()));
-        sortedWrites = sorted;
-        return sorted;
+    WriteBuffer writes() {
+        return writes;
     }
 
     void ensureUsable() {
@@ -227,53 +265,50 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
         }
     }
 
-    private @Nullable Entry entry(byte[] key, Value value) {
-        return value.bytes == null
+    static @Nullable Entry entry(byte[] key, VersionedValue value) {
+        byte[] bytes = value.bytes();
+        return bytes == null
                 ? null
-                : new Entry(
-                        key.clone(),
-                        value.bytes.clone(),
-                        value.version,
-                        ExpiryClock.instant(clock.expiry(value.expiry)));
+                : new Entry(key.clone(), bytes.clone(), value.version(), ExpiryClock.instant(value.expiry()));
     }
 
-    private Value current(ByteBuffer key) {
-        Value written = writes.get(key);
-        return written != null ? written : reads.computeIfAbsent(key, this::read);
+    private VersionedValue current(byte[] key, boolean withValue) {
+        check(key);
+        BufferedWrite written = writes.get(key);
+        if (written == null) {
+            return stored(key, withValue);
+        }
+        return written.value() == null
+                ? VersionedValue.ABSENT
+                : new VersionedValue(
+                        written.value(),
+                        Transaction.UNCOMMITTED_VERSION,
+                        backend.clock().expiry(written.expiry()),
+                        null);
     }
 
-    private Value read(ByteBuffer key) {
-        Entry entry = store.getEntry(key);
-        return entry == null
-                ? ABSENT
-                : new Value(
-                        entry.value(), entry.version(), WriteOptions.defaults().expiry(entry.expiry()));
+    private VersionedValue stored(byte[] key, boolean withValue) {
+        VersionedValue known = reads.get(ByteBuffer.wrap(key));
+        if (known != null && (!withValue || !known.isPresent() || known.bytes() != null)) {
+            return known;
+        }
+        byte[] copy = key.clone();
+        VersionedValue value = known == null ? backend.read(copy, withValue) : backend.reread(copy, true);
+        if (known == null) {
+            readBytes += RecordFormat.length(key.length, 0, false);
+        } else {
+            inconsistent |= value.version() != known.version();
+        }
+        reads.put(ByteBuffer.wrap(copy), value);
+        return value;
     }
 
     /** Every point read and write starts here, so this also checks that the transaction may be used. */
-    private ByteBuffer copyKey(byte[] key) {
+    private void check(byte[] key) {
         ensureUsable();
         if (key.length < 1 || key.length > Stave.MAX_KEY_LENGTH) {
             throw new IllegalArgumentException(
                     "key length must be 1 to " + Stave.MAX_KEY_LENGTH + " bytes, got " + key.length);
-        }
-        return ByteBuffer.wrap(key.clone());
-    }
-
-    /** A value that was read or is to be written. Null bytes mean that the key is absent. */
-    private static final class Value {
-        final byte @Nullable [] bytes;
-        final long version;
-        final WriteOptions expiry;
-
-        Value(byte @Nullable [] bytes, long version, WriteOptions expiry) {
-            this.bytes = bytes;
-            this.version = version;
-            this.expiry = expiry;
-        }
-
-        int length() {
-            return bytes == null ? 0 : bytes.length;
         }
     }
 }

@@ -1,59 +1,51 @@
 package io.stave.engine.transaction;
 
 import io.stave.Range;
+import io.stave.Stave;
 import io.stave.engine.range.Bounds;
 import io.stave.engine.spi.ExpiryCursor;
+import io.stave.engine.transaction.TransactionRange.Elements;
+import io.stave.engine.write.PendingKey;
+import io.stave.engine.write.PendingKeys;
 import io.stave.engine.write.RangeWatch;
+import io.stave.engine.write.ReadSet;
 import java.util.NoSuchElementException;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges a cursor of the store with the transaction's own writes, and tells a {@link RangeWatch} how far it has read.
- * The store's cursor may be one key ahead. That key counts as read only once it is reached, because the function has
- * learned nothing about it before.
+ * Merges three layers, of which the upper ones hide the keys of the lower ones:
+ *
+ * <ol>
+ *   <li>the transaction's own writes;
+ *   <li>the writes that were pending when the cursor started;
+ *   <li>the published keys.
+ * </ol>
+ *
+ * <p>It tells a {@link RangeWatch} how far it has read. The cursor of the published keys may be one key ahead. That key
+ * counts as read only once it is reached, because the function has learned nothing about it before.
  */
 final class TransactionCursor<T> implements Range.Cursor<T> {
 
     private final TransactionRange range;
-    private final Function<T, byte[]> keyOf;
-    private final Function<byte[], @Nullable T> ownWrite;
+    private final Elements<T> elements;
 
-    /** Null once this cursor is closed. */
-    private Range.@Nullable Cursor<T> committed;
+    /** Null until the first read, and once the cursor is closed. */
+    private @Nullable Merge merge;
 
-    /** Null until the first read. */
-    private @Nullable RangeWatch watch;
-
-    /** What remains after the last key reached. */
-    private Bounds rest;
-
-    /** The element that {@link #committed} returned last, unless it has been reached. */
-    private @Nullable T ahead;
-
-    private boolean committedEnded;
-    private boolean exhausted;
+    private boolean closed;
     private @Nullable T found;
 
-    /** {@code ownWrite} returns the element of a key that the transaction has put, and null for one it has deleted. */
-    TransactionCursor(
-            TransactionRange range,
-            Range.Cursor<T> committed,
-            Function<T, byte[]> keyOf,
-            Function<byte[], @Nullable T> ownWrite) {
+    TransactionCursor(TransactionRange range, Elements<T> elements) {
         this.range = range;
-        this.committed = committed;
-        this.keyOf = keyOf;
-        this.ownWrite = ownWrite;
-        this.rest = range.bounds;
+        this.elements = elements;
     }
 
     @Override
     public boolean hasNext() {
-        Range.Cursor<T> source = source();
-        RangeWatch started = watch == null ? start() : watch;
-        while (found == null && !exhausted) {
-            found = step(source, started);
+        ensureUsable();
+        Merge layers = merge == null ? start() : merge;
+        while (found == null && !layers.exhausted) {
+            found = layers.step();
         }
         return found != null;
     }
@@ -68,79 +60,167 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
         return next;
     }
 
-    private RangeWatch start() {
-        RangeWatch started = range.reads.watch(range.bounds);
-        range.attempt.opened(this);
-        watch = started;
+    private Merge start() {
+        Merge started = new Merge(range.store().reads().watch(range.bounds()));
+        range.attempt().opened(this);
+        merge = started;
         return started;
-    }
-
-    /** Moves to the next key and returns its element, or null if the transaction has deleted it or there is none. */
-    private @Nullable T step(Range.Cursor<T> source, RangeWatch progress) {
-        T stored = peek(source, progress);
-        byte[] storedKey = stored == null ? null : keyOf.apply(stored);
-        byte[] written = range.attempt.firstWritten(rest);
-        if (written != null && (storedKey == null || rest.order(written, storedKey) <= 0)) {
-            if (storedKey != null && rest.order(written, storedKey) == 0) {
-                ahead = null;
-            }
-            reach(written, progress);
-            return ownWrite.apply(written);
-        }
-        if (storedKey == null) {
-            exhausted = true;
-            progress.reachedEnd();
-            return null;
-        }
-        ahead = null;
-        range.reads.expires(((ExpiryCursor) source).expiry());
-        reach(storedKey.clone(), progress);
-        return stored;
-    }
-
-    private void reach(byte[] key, RangeWatch progress) {
-        rest = rest.after(key);
-        progress.reached(key);
-    }
-
-    private @Nullable T peek(Range.Cursor<T> source, RangeWatch progress) {
-        if (ahead == null && !committedEnded) {
-            try {
-                ahead = source.hasNext() ? source.next() : null;
-                committedEnded = ahead == null;
-            } catch (RuntimeException e) {
-                progress.reachedEnd(); // the failure tells the function about a key at an unknown position
-                throw e;
-            } finally {
-                range.reads.moved();
-            }
-        }
-        return ahead;
     }
 
     @Override
     public byte @Nullable [] skipDamage() {
-        return source().skipDamage();
+        ensureUsable();
+        if (merge == null) {
+            throw new IllegalStateException("no damage to skip: the cursor has not read anything");
+        }
+        return merge.skipDamage();
     }
 
-    private Range.Cursor<T> source() {
-        range.attempt.ensureUsable();
-        if (committed == null) {
+    private void ensureUsable() {
+        range.attempt().ensureUsable();
+        if (closed) {
             throw new IllegalStateException("the cursor is closed");
         }
-        return committed;
     }
 
     @Override
     public void close() {
-        if (committed != null) {
-            committed.close();
-            committed = null;
-            ahead = null;
-            found = null;
-            if (watch != null) {
-                watch.finish();
+        closed = true;
+        found = null;
+        if (merge != null) {
+            merge.published.close();
+            merge.watch.finish();
+            merge = null;
+        }
+    }
+
+    /** The position in the three layers. */
+    private final class Merge {
+        private final WriteBuffer own = range.attempt().writes();
+        private final ReadSet reads = range.store().reads();
+        private final RangeWatch watch;
+        private final PendingKeys pending;
+        private final Range.Cursor<T> published;
+
+        /** What remains after the last key reached. */
+        private Bounds rest = range.bounds();
+
+        private @Nullable PendingKey nextPending;
+
+        /** The element that {@link #published} returned last, unless it has been reached. */
+        private @Nullable T nextPublished;
+
+        /** A pending put that has been reached, but whose value could not be read. */
+        private byte @Nullable [] unread;
+
+        private boolean publishedEnded;
+        private boolean exhausted;
+
+        /** Whether all keys of the store so far were deleted, or hidden by the transaction's own writes. */
+        private boolean allHidden = true;
+
+        Merge(ReadSet.Started started) {
+            Bounds unhidden = own.unhidden(range.bounds());
+            watch = started.watch();
+            pending = started.pending();
+            nextPending = pending.first(unhidden);
+            published = elements.published(
+                    range.store().published(unhidden), key -> pending.contains(key) || own.get(key) != null);
+        }
+
+        /** Moves to the next key and returns its element, or null if it is absent or there is none. */
+        @Nullable
+        T step() {
+            if (unread != null) {
+                return readPending(unread);
             }
+            if (own.bytes() > Stave.MAX_BATCH_BYTES) { // ends a loop that keeps putting keys ahead of its cursor
+                throw new IllegalArgumentException("the writes of the transaction exceed " + Stave.MAX_BATCH_BYTES
+                        + " bytes; note that a cursor also returns the keys that are put ahead of it");
+            }
+            T stored = peekPublished();
+            PendingKey write = nextPending;
+            byte[] storedKey = stored == null ? null : elements.key(stored);
+            byte[] key = first(own.firstPut(rest), first(write == null ? null : write.key(), storedKey));
+            if (key == null) {
+                exhausted = true;
+                watch.reachedEnd();
+                endHidden(range.bounds());
+                return null;
+            }
+            boolean isPending = write != null && rest.order(key, write.key()) == 0;
+            boolean isPublished = storedKey != null && rest.order(key, storedKey) == 0;
+            byte[] reached = isPublished ? key.clone() : key;
+            rest = rest.after(reached);
+            watch.reached(reached);
+            nextPending = isPending ? pending.first(rest) : write;
+            nextPublished = isPublished ? null : stored;
+
+            BufferedWrite written = own.get(reached);
+            if (written != null) {
+                return written.value() == null ? null : elements.buffered(reached, range.attempt());
+            }
+            if (isPending && write != null) {
+                return reachPending(write);
+            }
+            endHidden(range.bounds().before(reached));
+            reads.expires(((ExpiryCursor) published).expiry());
+            return stored;
+        }
+
+        private byte @Nullable [] first(byte @Nullable [] one, byte @Nullable [] other) {
+            return one == null || (other != null && rest.order(other, one) < 0) ? other : one;
+        }
+
+        private @Nullable T reachPending(PendingKey write) {
+            reads.dependOn(write.sequence()); // even a delete, since the key is back if it fails
+            if (write.tombstone()) {
+                return null;
+            }
+            boolean expired = range.store().clock().expired(write.expiry());
+            reads.moved();
+            if (expired) {
+                return null;
+            }
+            endHidden(range.bounds().before(write.key()));
+            reads.expires(write.expiry());
+            return readPending(write.key());
+        }
+
+        private @Nullable T readPending(byte[] key) {
+            unread = key;
+            T element = elements.pending(key, range.store());
+            unread = null;
+            return element;
+        }
+
+        private void endHidden(Bounds passed) {
+            if (allHidden) {
+                allHidden = false;
+                own.hide(passed);
+            }
+        }
+
+        private @Nullable T peekPublished() {
+            if (nextPublished == null && !publishedEnded) {
+                try {
+                    nextPublished = published.hasNext() ? published.next() : null;
+                    publishedEnded = nextPublished == null;
+                } catch (RuntimeException e) {
+                    watch.reachedEnd(); // the failure tells the function about a key at an unknown position
+                    allHidden = false;
+                    throw e;
+                } finally {
+                    reads.moved();
+                }
+            }
+            return nextPublished;
+        }
+
+        byte @Nullable [] skipDamage() {
+            byte[] key = unread;
+            unread = null;
+            return key == null ? published.skipDamage() : key.clone();
         }
     }
 }

@@ -2,50 +2,91 @@ package io.stave.engine.transaction;
 
 import io.stave.Entry;
 import io.stave.Range;
-import io.stave.Stave;
 import io.stave.engine.range.Bounds;
-import io.stave.engine.write.RangeReads;
-import java.util.function.Function;
+import io.stave.engine.range.StoreRange;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** A range of a store as one attempt of a transaction sees it. */
-final class TransactionRange implements Range {
+record TransactionRange(TransactionAttempt attempt, EngineBackend store, Bounds bounds) implements Range {
 
-    final TransactionAttempt attempt;
-    final RangeReads reads;
-    final Bounds bounds;
-    private final Stave store;
+    /** How a cursor gets its elements, which are keys or entries. Each is a copy. */
+    interface Elements<T> {
+        Cursor<T> published(StoreRange range, Predicate<byte[]> skipped);
 
-    TransactionRange(TransactionAttempt attempt, Stave store, RangeReads reads, Bounds bounds) {
-        this.attempt = attempt;
-        this.store = store;
-        this.reads = reads;
-        this.bounds = bounds;
+        /** Returns null if the key has been deleted or has expired since the cursor started. */
+        @Nullable
+        T pending(byte[] key, EngineBackend store);
+
+        @Nullable
+        T buffered(byte[] key, TransactionAttempt attempt);
+
+        byte[] key(T element);
+    }
+
+    private static final class Keys implements Elements<byte[]> {
+        @Override
+        public Cursor<byte[]> published(StoreRange range, Predicate<byte[]> skipped) {
+            return range.keys(skipped);
+        }
+
+        @Override
+        public byte[] pending(byte[] key, EngineBackend store) {
+            return key.clone();
+        }
+
+        @Override
+        public byte[] buffered(byte[] key, TransactionAttempt attempt) {
+            return key.clone();
+        }
+
+        @Override
+        public byte[] key(byte[] element) {
+            return element;
+        }
+    }
+
+    private static final class Entries implements Elements<Entry> {
+        @Override
+        public Cursor<Entry> published(StoreRange range, Predicate<byte[]> skipped) {
+            return range.entries(skipped);
+        }
+
+        @Override
+        public @Nullable Entry pending(byte[] key, EngineBackend store) {
+            return TransactionAttempt.entry(key, store.reread(key, true));
+        }
+
+        @Override
+        public @Nullable Entry buffered(byte[] key, TransactionAttempt attempt) {
+            return attempt.getEntry(key);
+        }
+
+        @Override
+        public byte[] key(Entry element) {
+            return element.key();
+        }
     }
 
     @Override
     public Range after(byte[] key) {
-        return new TransactionRange(attempt, store, reads, bounds.after(key));
+        return new TransactionRange(attempt, store, bounds.after(key));
     }
 
     @Override
     public Range descending() {
-        return new TransactionRange(attempt, store, reads, bounds.reversed());
+        return new TransactionRange(attempt, store, bounds.reversed());
     }
 
     @Override
     public Cursor<byte[]> keys() {
-        return new TransactionCursor<>(
-                this, committed().keys(), Function.identity(), key -> attempt.contains(key) ? key.clone() : null);
+        attempt.ensureUsable();
+        return new TransactionCursor<>(this, new Keys());
     }
 
     @Override
     public Cursor<Entry> entries() {
-        return new TransactionCursor<>(this, committed().entries(), Entry::key, attempt::getEntry);
-    }
-
-    private Range committed() {
         attempt.ensureUsable();
-        Range range = store.range(bounds.from(), bounds.to());
-        return bounds.descending() ? range.descending() : range;
+        return new TransactionCursor<>(this, new Entries());
     }
 }

@@ -1,4 +1,8 @@
-/** One attempt of a transaction with its range cursors, and the queue of transactions that contend for ranges. */
+/**
+ * Transactions and updates. {@link io.stave.engine.transaction.RetryLoop} runs a function on a
+ * {@link io.stave.engine.transaction.TransactionAttempt} until one commits, and
+ * {@link io.stave.engine.transaction.TurnQueue} keeps conflicting calls from starving each other.
+ */
 @NullMarked
 package io.stave.engine.transaction;
 

@@ -3,6 +3,7 @@ package io.stave.engine.write;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.read.ObservedVersion;
 import io.stave.engine.read.ReadPath;
@@ -24,12 +25,15 @@ final class Conditions {
     private final ReadPath reads;
     private final ExpiryClock clock;
 
+    private final Mutex lock;
+
     // Guarded by the lock.
     private final Location found = new Location();
     private boolean timeRead;
     private long now;
 
-    Conditions(ReadPath reads, ExpiryClock clock) {
+    Conditions(ReadPath reads, ExpiryClock clock, Mutex lock) {
+        this.lock = lock;
         this.reads = reads;
         this.clock = clock;
     }
@@ -60,15 +64,16 @@ final class Conditions {
      * expiry.
      */
     void read(Write write) {
+        assert !lock.isHeldByCurrentThread();
         if (write.toRead) {
-            write.observed = reads.points()
-                    .observe(write.high, write.low, write.key, write.condition == Write.Condition.PRESENT);
+            write.observed = reads.points().observe(write.high, write.low, write.key, !write.verifies);
             write.toRead = false;
         }
     }
 
     /** Starts evaluating a new request. Called under the lock. */
     void begin() {
+        assert lock.isHeldByCurrentThread();
         timeRead = false;
     }
 

@@ -11,6 +11,7 @@ import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.disk.MergeController;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.lock.Leadership;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.log.PeriodicSync;
@@ -43,6 +44,8 @@ public final class GroupCommit {
     private final LiveBlobs blobs;
     private final Consumer<BlobReference> blobRemoval;
 
+    private final Leadership leadership;
+
     // Leader only.
     private final Location present = new Location();
 
@@ -66,6 +69,7 @@ public final class GroupCommit {
             LongConsumer garbage,
             Consumer<BlobReference> blobRemoval) {
         this.log = log;
+        this.leadership = store.leadership();
         this.manifestEditor = store.manifestEditor();
         this.keydirUpdater = keydirUpdater;
         this.reads = store.reads();
@@ -82,6 +86,7 @@ public final class GroupCommit {
     /** Commits the group. Returns null on success, or the failure if nothing was applied. */
     @Nullable
     RuntimeException commit(WriteGroup group) {
+        assert leadership.isHeld();
         try {
             errorHandler.check();
             commitChecked(group);

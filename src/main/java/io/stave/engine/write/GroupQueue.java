@@ -29,6 +29,8 @@ final class GroupQueue {
     private final ArrayDeque<WriteGroup> free = new ArrayDeque<>();
     private long freeBytes;
 
+    private long lastFailed;
+
     /** Creates an empty queue. {@code limit} is the maximum size in bytes of a group with more than one request. */
     GroupQueue(int limit) {
         this.limit = limit;
@@ -96,6 +98,9 @@ final class GroupQueue {
 
     /** Finishes the group being committed and recycles its memory. */
     void ended(WriteGroup group, boolean failed) {
+        if (failed && group.records.count() > 0) {
+            lastFailed = group.records.lastSequence();
+        }
         if (!group.large) {
             recycle(group);
         } else if (!failed) { // a failed request may retry with the same records
@@ -116,6 +121,11 @@ final class GroupQueue {
             free.addLast(unused);
         }
         freeBytes += bytes;
+    }
+
+    /** The highest sequence that a failed group has contained, or 0. */
+    long lastFailed() {
+        return lastFailed;
     }
 
     /** Whether no group is waiting to be committed. */

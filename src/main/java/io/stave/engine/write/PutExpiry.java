@@ -5,19 +5,24 @@ import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.read.ObservedVersion;
+import io.stave.engine.read.PointReads;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.read.VersionedValue;
 import io.stave.engine.write.Write.Condition;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Determines the expiry of a put, which may be inherited from the previous value ({@link WriteOptions#keepExpiry()}).
+ * That value may be pending: a hot key nearly always has a pending write, which a conditional put must match.
  */
 public final class PutExpiry {
 
+    private final WriteQueue queue;
     private final ReadPath reads;
     private final ExpiryClock clock;
 
-    public PutExpiry(ReadPath reads, ExpiryClock clock) {
+    public PutExpiry(WriteQueue queue, ReadPath reads, ExpiryClock clock) {
+        this.queue = queue;
         this.reads = reads;
         this.clock = clock;
     }
@@ -37,8 +42,8 @@ public final class PutExpiry {
         }
         long version;
         do {
-            ObservedVersion now = observe(key);
-            version = now == null
+            VersionedValue now = latest(key);
+            version = !now.isPresent()
                     ? put.write(Condition.VERSION, 0, clock.expiry(writeOptions))
                     : put.write(Condition.VERSION, now.version(), now.expiry());
         } while (version == 0);
@@ -52,17 +57,38 @@ public final class PutExpiry {
      */
     public long expiry(KeyBytes key, long expectedVersion, WriteOptions writeOptions) {
         if (writeOptions.keepExpiry() && expectedVersion != 0) {
-            ObservedVersion now = observe(key);
-            if (now != null && now.version() == expectedVersion) {
+            VersionedValue now = latest(key);
+            if (now.version() == expectedVersion) {
                 return now.expiry();
             }
         }
         return clock.expiry(writeOptions);
     }
 
-    private @Nullable ObservedVersion observe(KeyBytes key) {
+    /** Returns the record that a change of the expiry rewrites, or null if the key is absent. */
+    public PointReads.@Nullable Stored stored(KeyBytes key) {
+        PendingWrites.Found pending = pendingPut(key, true);
+        byte[] value = pending == null ? null : pending.value();
+        return pending == null || value == null
+                ? reads.points().stored(key)
+                : new PointReads.Stored(value, false, pending.sequence());
+    }
+
+    private VersionedValue latest(KeyBytes key) {
+        PendingWrites.Found pending = pendingPut(key, false);
+        if (pending != null) {
+            return new VersionedValue(null, pending.sequence(), pending.expiry(), null);
+        }
         Fingerprint fingerprint = reads.fingerprint(key);
         ObservedVersion now = reads.points().observe(fingerprint.high, fingerprint.low, key, false);
-        return now == null || clock.expired(now.expiry()) ? null : now;
+        return now == null || clock.expired(now.expiry()) ? VersionedValue.ABSENT : VersionedValue.of(null, now);
+    }
+
+    /** Any other pending write fails the condition, and is published by the time of the retry. */
+    private PendingWrites.@Nullable Found pendingPut(KeyBytes key, boolean withValue) {
+        PendingWrites.Found found = queue.pending().find(reads.fingerprint(key), key, withValue);
+        return found != null && found.isReadable() && !found.tombstone() && !clock.expired(found.expiry())
+                ? found
+                : null;
     }
 }

@@ -25,8 +25,8 @@ public final class RangeWatch extends IntervalTree.Node {
     private boolean readAll;
     private boolean finished;
 
-    /** The sequence of the write at the end of the unchanged part, or 0. Guarded by the {@link WriteQueue} lock. */
-    long changedBy;
+    /** Whether a write has cut the unchanged part off. Guarded by the {@link WriteQueue} lock. */
+    boolean changed;
 
     RangeWatch(Bounds bounds) {
         super(bounds);
@@ -67,6 +67,6 @@ public final class RangeWatch extends IntervalTree.Node {
 
     /** Whether the part that was read is unchanged. Called under the lock. */
     boolean isValid() {
-        return changedBy == 0 || (!readAll && (last == null || interval.contains(last)));
+        return !changed || (!readAll && (last == null || interval.contains(last)));
     }
 }

@@ -8,6 +8,7 @@ import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.log.NewRecord;
 import io.stave.engine.read.ObservedVersion;
+import io.stave.engine.read.VersionedValue;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +34,9 @@ public final class Write extends NewRecord {
     /** Whether the key's record must be read before the condition can be evaluated. */
     boolean toRead;
 
+    /** Whether that read verifies the whole record, and fails if it is damaged. */
+    boolean verifies;
+
     /** The record that was found, or null if there was none or it has not been read yet. */
     @Nullable
     ObservedVersion observed;
@@ -52,6 +56,7 @@ public final class Write extends NewRecord {
         this.expectedVersion = expectedVersion;
         this.durability = durability;
         this.toRead = condition == Condition.VERSION;
+        this.verifies = condition == Condition.VERSION;
     }
 
     /**
@@ -107,6 +112,15 @@ public final class Write extends NewRecord {
                 null,
                 RecordFormat.NO_EXPIRY,
                 durability);
+    }
+
+    /** Creates the condition that a key is still as it was read. The record is read again only if it has moved. */
+    static Write unchanged(KeyBytes key, Fingerprint fingerprint, VersionedValue read) {
+        Write condition = condition(key, fingerprint, read.version(), Durability.OS);
+        condition.observed = read.published();
+        condition.toRead = false;
+        condition.verifies = false;
+        return condition;
     }
 
     /** Creates a batch condition, which is evaluated like a conditional put but never written. */

@@ -1,5 +1,6 @@
 package io.stave.engine.write;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.Durability;
 import io.stave.Overflow;
 import io.stave.StoreClosedException;
@@ -9,6 +10,8 @@ import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.NanoClock;
 import io.stave.engine.common.NoInline;
 import io.stave.engine.common.Worker;
+import io.stave.engine.lock.Leadership;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.log.WriteContext;
@@ -16,7 +19,6 @@ import io.stave.engine.snapshot.Barrier;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,12 +36,12 @@ import org.jspecify.annotations.Nullable;
  * group's writers and hands leadership to the first writer of the next group. A group of only asynchronous writes has
  * no waiting thread, so the {@code stave-commit} worker leads it.
  *
- * <p><b>Locking.</b> The lock guards the fields declared after it, the {@link GroupQueue} and its groups. It is held to
- * evaluate conditions and copy records, never to append or fsync. It may cover a query of the free space and a task of
- * {@link #atRest}. Once a group is taken its records are immutable, so the leader reads them without the lock while
- * other threads evaluate conditions against them. Leader-only state in {@link GroupCommit}, {@link ActiveLog} and
- * {@link KeydirUpdater} needs no lock of its own: leadership changes hands under this lock, so each leader sees its
- * predecessor's writes.
+ * <p><b>Locking.</b> The lock guards the annotated fields, the {@link GroupQueue} and its groups. It is held to
+ * evaluate conditions and to copy records in or out ({@link PendingWrites}), never to append or fsync. It may cover a
+ * query of the free space and a task of {@link #atRest}. Once a group is taken its records are immutable, so the leader
+ * reads them without the lock while other threads evaluate conditions against them. Leader-only state in
+ * {@link GroupCommit}, {@link ActiveLog} and {@link KeydirUpdater} needs no lock of its own: leadership changes hands
+ * under this lock, so each leader sees its predecessor's writes.
  *
  * <p><b>Guarantees.</b> Groups are appended, synced and published one at a time, in sequence order (I1, I2). A writer
  * returns only when its group has finished. If a group fails, all queued groups fail too, because their conditions may
@@ -51,9 +53,6 @@ public final class WriteQueue implements Barrier {
     /** The maximum number of groups that a leader commits after its own. */
     private static final int MAX_EXTRA_GROUPS = 16;
 
-    /** Attempts to acquire the lock before parking. It is held for less time than parking and unparking take. */
-    private static final int LOCK_SPINS = 100;
-
     /** Spinning pays off only while there is a processor for each waiter and one for the leader. */
     private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
 
@@ -63,19 +62,30 @@ public final class WriteQueue implements Barrier {
     private final Worker committer;
     private final Worker completer;
 
-    private final ReentrantLock lock = new ReentrantLock();
+    private final Leadership leadership;
+    private final PendingWrites pending;
+
+    private final Mutex lock = new Mutex();
     private final Condition idle = lock.newCondition();
+
+    @GuardedBy("lock")
     private final GroupQueue groups;
+
+    @GuardedBy("lock")
     private final AsyncWriteLimiter async;
-    private final RangeWatches watches = new RangeWatches();
 
     // Yields while waiting, because the woken writers may need the leader's processor.
     private final CommitDelay commitDelay = new CommitDelay(NanoClock.SYSTEM, Thread::yield);
 
     private final Runnable asLeader = this::lead;
 
+    @GuardedBy("lock")
     private boolean hasLeader;
+
+    @GuardedBy("lock")
     private boolean closed;
+
+    @GuardedBy("lock")
     private long nextSequence;
 
     /**
@@ -86,12 +96,14 @@ public final class WriteQueue implements Barrier {
      */
     public WriteQueue(WriteContext store, GroupCommit groupCommit, int groupLimit, long asyncLimit, long nextSequence) {
         this.groupCommit = groupCommit;
-        this.conditions = new Conditions(store.reads(), store.clock());
+        this.conditions = new Conditions(store.reads(), store.clock(), lock);
+        this.leadership = store.leadership();
         this.errorHandler = store.errorHandler();
         this.committer = store.worker("stave-commit", () -> Worker.UNTIL_WOKEN);
         this.completer = store.worker("stave-complete", () -> Worker.UNTIL_WOKEN);
         this.groups = new GroupQueue(groupLimit);
-        this.async = new AsyncWriteLimiter(asyncLimit, lock.newCondition(), completer, this::ensureOpen);
+        this.pending = new PendingWrites(lock, groups);
+        this.async = new AsyncWriteLimiter(asyncLimit, lock.newCondition(), completer, this::ensureStillOpen);
         this.nextSequence = nextSequence;
     }
 
@@ -118,7 +130,7 @@ public final class WriteQueue implements Barrier {
             prepare(request);
             boolean lead;
             boolean spin;
-            lock();
+            lock.lock();
             try {
                 ensureRoom(request);
                 if (!admit(request)) {
@@ -136,8 +148,12 @@ public final class WriteQueue implements Barrier {
             } finally {
                 lock.unlock();
             }
-            if (lead) {
-                NoInline.run(asLeader);
+            try {
+                request.admitted();
+            } finally {
+                if (lead) {
+                    NoInline.run(asLeader);
+                }
             }
             RuntimeException failure = request.await(asLeader, spin);
             if (failure == null) {
@@ -173,7 +189,7 @@ public final class WriteQueue implements Barrier {
         completer.ensureProgress(); // before the write joins a group
         if (request.isLarge()) {
             // Block or reject before allocating memory for the copy.
-            lock();
+            lock.lock();
             try {
                 awaitAsyncRoom(request, overflow);
             } finally {
@@ -184,7 +200,7 @@ public final class WriteQueue implements Barrier {
         while (true) {
             prepare(request);
             boolean lead;
-            lock();
+            lock.lock();
             try {
                 awaitAsyncRoom(request, overflow);
                 if (!admit(request)) {
@@ -242,27 +258,13 @@ public final class WriteQueue implements Barrier {
         }
     }
 
-    /** Starts to report writes to a watch. On return, each earlier write has been reported or is published. */
-    void watch(RangeWatch watch) {
-        boolean checked;
-        lock();
-        try {
-            checked = watches.add(watch, groups);
-        } finally {
-            lock.unlock();
-        }
-        if (!checked) {
-            write(WriteRequest.barrier(Durability.OS, () -> {}));
-        }
+    PendingWrites pending() {
+        return pending;
     }
 
-    void unwatch(List<RangeWatch> ended) {
-        lock();
-        try {
-            watches.removeAll(ended);
-        } finally {
-            lock.unlock();
-        }
+    /** Returns once all writes that were admitted before the call are published or have failed. */
+    void awaitPending() {
+        write(WriteRequest.barrier(Durability.OS, () -> {}));
     }
 
     /** Whether the caller is the thread that completes futures, and is therefore inside a future's callback. */
@@ -306,21 +308,11 @@ public final class WriteQueue implements Barrier {
         }
     }
 
-    private void lock() {
-        for (int i = 0; i < LOCK_SPINS && PROCESSORS > 1; i++) {
-            if (lock.tryLock()) {
-                return;
-            }
-            Thread.onSpinWait();
-        }
-        lock.lock();
-    }
-
     /** Does the work that can be done outside the lock, before each attempt to join. */
     private void prepare(WriteRequest request) {
         if (request.needsBuffer()) {
             GroupRecords spare;
-            lock();
+            lock.lock();
             try {
                 spare = groups.spare();
             } finally {
@@ -334,29 +326,33 @@ public final class WriteQueue implements Barrier {
     // ---- under the lock ----
 
     /** Evaluates the conditions and assigns sequences. Returns false if the request must re-read its keys. */
+    @GuardedBy("lock")
     private boolean admit(WriteRequest request) {
         boolean decided = request.decide(conditions, groups, nextSequence);
         if (request.version() != 0) {
             DirectWriteGuard.check(this, request);
         }
         if (request.sequences() > 0) {
-            watches.admitted(request, nextSequence);
+            pending.admitted(request);
         }
         nextSequence += request.sequences();
         return decided;
     }
 
+    @GuardedBy("lock")
     private boolean claimLead() {
         boolean claimed = !hasLeader;
         hasLeader = true;
         return claimed;
     }
 
+    @GuardedBy("lock")
     private void ensureRoom(WriteRequest request) {
         ensureOpen();
         groupCommit.checkRoom(request);
     }
 
+    @GuardedBy("lock")
     private void awaitAsyncRoom(WriteRequest request, Overflow overflow) {
         try {
             ensureRoom(request);
@@ -366,11 +362,19 @@ public final class WriteQueue implements Barrier {
         }
     }
 
+    @GuardedBy("lock")
     private void ensureOpen() {
         if (closed) {
             throw new StoreClosedException();
         }
         errorHandler.check();
+    }
+
+    /** Called by the limiter, after it has waited on a condition of the lock. */
+    @SuppressWarnings("GuardedBy")
+    private void ensureStillOpen() {
+        assert lock.isHeldByCurrentThread();
+        ensureOpen();
     }
 
     // ---- the leader ----
@@ -385,6 +389,7 @@ public final class WriteQueue implements Barrier {
      */
     private void lead() {
         try {
+            assert leadership.begin();
             int others = 0;
             while (commitNext(others < MAX_EXTRA_GROUPS)) {
                 others++;
@@ -405,6 +410,7 @@ public final class WriteQueue implements Barrier {
                 ended = end(group, failure, ended);
             }
             ended = endWaiting(failure, ended);
+            assert leadership.end();
             hasLeader = false;
             idle.signalAll();
             async.wakeAll();
@@ -427,7 +433,7 @@ public final class WriteQueue implements Barrier {
         WriteRequest successor = null;
         boolean keepsLead = false;
         boolean leadInBackground = false;
-        lock();
+        lock.lock();
         try {
             ended = end(group, failure, null);
             if (failure != null) {
@@ -436,6 +442,7 @@ public final class WriteQueue implements Barrier {
             WriteGroup next = groups.next();
             if (groups.isEmpty()) {
                 hasLeader = false;
+                pending.drained();
                 idle.signalAll();
             } else if (next.firstWaiting() == null) {
                 leadInBackground = true;
@@ -444,6 +451,7 @@ public final class WriteQueue implements Barrier {
             } else {
                 successor = next.firstWaiting();
             }
+            assert keepsLead || leadership.end();
         } finally {
             lock.unlock();
         }
@@ -462,6 +470,7 @@ public final class WriteQueue implements Barrier {
     /**
      * Finishes a group under the lock. Returns the requests to wake after unlocking: the group's, then {@code others}.
      */
+    @GuardedBy("lock")
     private @Nullable WriteRequest end(
             WriteGroup group, @Nullable RuntimeException failure, @Nullable WriteRequest others) {
         commitDelay.left(group.waiting());
@@ -475,6 +484,7 @@ public final class WriteQueue implements Barrier {
     }
 
     /** Fails all queued groups, like {@link #end}. */
+    @GuardedBy("lock")
     private @Nullable WriteRequest endWaiting(RuntimeException failure, @Nullable WriteRequest others) {
         WriteRequest ended = others;
         while (!groups.isEmpty()) {
@@ -484,7 +494,7 @@ public final class WriteQueue implements Barrier {
     }
 
     private WriteGroup take() {
-        lock();
+        lock.lock();
         try {
             return groups.take();
         } finally {
@@ -497,7 +507,7 @@ public final class WriteQueue implements Barrier {
      * still counted as in flight.
      */
     private void complete(List<WriteGroup.AsyncWrite<?>> writes, @Nullable RuntimeException failure) {
-        lock();
+        lock.lock();
         try {
             async.release(writes);
         } finally {

@@ -48,8 +48,16 @@ public final class WriteRequest {
     /** The batch, until it has been converted into writes and conditions. */
     private @Nullable Translation batch;
 
-    /** The ranges that must be unchanged, if the batch commits a transaction that has read any. */
-    private @Nullable RangeReads ranges;
+    /** What the request's transaction or update has read, or null if there is none. */
+    private @Nullable ReadSet reads;
+
+    /** Whether those reads must still be current. Otherwise they only must not have been rolled back. */
+    private boolean validates;
+
+    private Runnable onAdmission = () -> {};
+
+    /** Whether the statistics count the request as a batch. */
+    private boolean isBatch;
 
     private boolean onlyDeletes = true;
 
@@ -93,6 +101,7 @@ public final class WriteRequest {
         this.conditions = conditions;
         this.batch = batch;
         this.source = batch == null ? null : batch.batch();
+        this.isBatch = batch != null;
         this.task = task;
     }
 
@@ -124,19 +133,50 @@ public final class WriteRequest {
         return new WriteRequest(durability, 0, 0, List.of(), List.of(), null, task);
     }
 
-    /** Adds the condition that these ranges are unchanged. Its index follows those of the batch's conditions. */
-    public void require(RangeReads unchanged) {
-        ranges = unchanged;
+    /**
+     * Creates the commit of a transaction or update. If its reads are out of date, it fails without waiting for any
+     * group, because the retry can read the pending writes.
+     *
+     * @param writes unconditional writes; none to only validate the reads
+     * @param onAdmission runs once the reads are validated and the writes have their place in the log, before any wait
+     */
+    public static WriteRequest commit(
+            ReadSet reads, List<Write> writes, boolean isBatch, Durability durability, Runnable onAdmission) {
+        int bytes = 0;
+        boolean onlyDeletes = true;
+        for (Write write : writes) {
+            bytes += write.recordLength();
+            onlyDeletes &= !write.isPut();
+        }
+        WriteRequest request =
+                new WriteRequest(durability, writes.size(), bytes, writes, reads.conditions(), null, null);
+        request.reads = reads;
+        request.validates = true;
+        request.onAdmission = onAdmission;
+        request.isBatch = isBatch;
+        request.onlyDeletes = onlyDeletes;
+        return request;
+    }
+
+    /** Creates a request that waits for the pending writes among these reads, and fails only if one of them does. */
+    public static WriteRequest await(ReadSet reads) {
+        WriteRequest request = new WriteRequest(Durability.OS, 0, 0, List.of(), List.of(), null, null);
+        request.reads = reads;
+        return request;
     }
 
     List<RangeWatch> watches() {
-        return ranges == null ? List.of() : ranges.watches();
+        return reads == null ? List.of() : reads.watches();
+    }
+
+    /** Whether all conditions held. */
+    public boolean applied() {
+        return failedCondition == BatchResult.NONE;
     }
 
     /** Returns the result of a batch request. */
     public BatchResult result() {
-        boolean applied = failedCondition == BatchResult.NONE;
-        return new BatchResult(applied, failedCondition, version(), applied ? count : 0);
+        return new BatchResult(applied(), failedCondition, version(), applied() ? count : 0);
     }
 
     /** The total size of the records and conditions. */
@@ -234,12 +274,11 @@ public final class WriteRequest {
         dependsOn = null;
         failedCondition = BatchResult.NONE;
         decisions.begin();
-        if (ranges != null) {
-            RangeWatch invalid = ranges.firstInvalid();
-            // Waiting for a pending write keeps the retry from running into it again.
-            dependsOn = invalid == null ? null : groups.holding(invalid.changedBy);
-            if (invalid != null || !ranges.holdsAt(decisions.now())) {
+        if (reads != null) {
+            if (reads.lostPending(groups) || (validates && !reads.rangesHold(decisions))) {
                 failedCondition = conditions.size();
+            } else if (count == 0) { // a write joins the same group or a later one
+                dependsOn = reads.dependsOn(groups);
             }
         }
         for (int i = 0; i < conditions.size() && failedCondition == BatchResult.NONE; i++) {
@@ -251,6 +290,9 @@ public final class WriteRequest {
             } else if (!decision.apply() && !again) {
                 failedCondition = i;
             }
+        }
+        if (reads != null && !applied()) {
+            dependsOn = null;
         }
         firstSequence = !again && failedCondition == BatchResult.NONE && count > 0 ? first : 0;
         return !again;
@@ -300,7 +342,7 @@ public final class WriteRequest {
             group = groups.addLarge(copied);
         }
         group.require(durability);
-        group.batches += source != null ? 1 : 0;
+        group.batches += isBatch ? 1 : 0;
         if (task != null) {
             group.addTask(task);
         }
@@ -318,6 +360,11 @@ public final class WriteRequest {
     }
 
     // ---- waiting
+
+    /** Called after the lock is released, if the request has to wait for a group. */
+    void admitted() {
+        onAdmission.run();
+    }
 
     /**
      * Waits for the group to finish, running {@code lead} if this thread becomes the leader. Returns the group's

@@ -1,0 +1,77 @@
+package io.stave.engine.transaction;
+
+import io.stave.Batch;
+import io.stave.Entry;
+import io.stave.Stave;
+import io.stave.WriteOptions;
+import io.stave.engine.common.ExpiryClock;
+import io.stave.engine.read.VersionedValue;
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Runs an attempt on an application's implementation of {@link Stave}, through the public API: it reads only published
+ * writes, and commits with a conditional batch.
+ */
+final class ApiBackend implements Backend {
+
+    private static final ExpiryClock CLOCK = ExpiryClock.of(InstantSource.system());
+
+    private final Stave store;
+    private final Map<ByteBuffer, Long> versions = new HashMap<>();
+
+    ApiBackend(Stave store) {
+        this.store = store;
+    }
+
+    @Override
+    public ExpiryClock clock() {
+        return CLOCK;
+    }
+
+    @Override
+    public VersionedValue read(byte[] key, boolean withValue) {
+        VersionedValue value = reread(key, withValue);
+        versions.put(ByteBuffer.wrap(key), value.version());
+        return value;
+    }
+
+    @Override
+    public VersionedValue reread(byte[] key, boolean withValue) {
+        Entry entry = store.getEntry(ByteBuffer.wrap(key));
+        return entry == null
+                ? VersionedValue.ABSENT
+                : new VersionedValue(
+                        withValue ? entry.value() : null, entry.version(), ExpiryClock.millis(entry.expiry()), null);
+    }
+
+    @Override
+    public boolean commit(Map<ByteBuffer, BufferedWrite> writes, WriteOptions options, Runnable onAdmission) {
+        Batch batch = new Batch();
+        versions.forEach(batch::require);
+        writes.forEach((key, write) -> {
+            byte[] value = write.value();
+            if (value == null) {
+                batch.delete(key);
+            } else {
+                batch.put(key, ByteBuffer.wrap(value), write.expiry());
+            }
+        });
+        return store.apply(batch, options).applied();
+    }
+
+    @Override
+    public boolean hasReadPending() {
+        return false;
+    }
+
+    @Override
+    public boolean awaitPending() {
+        return true;
+    }
+
+    @Override
+    public void close() {}
+}

@@ -1,0 +1,36 @@
+package io.stave.engine.transaction;
+
+import io.stave.WriteOptions;
+import io.stave.engine.common.ExpiryClock;
+import io.stave.engine.read.VersionedValue;
+import java.nio.ByteBuffer;
+import java.util.Map;
+
+/** The store as one {@link TransactionAttempt} uses it. It remembers the attempt's reads in order to validate them. */
+sealed interface Backend extends AutoCloseable permits EngineBackend, ApiBackend {
+
+    ExpiryClock clock();
+
+    /** Reads a key for the first time. The array is retained. */
+    VersionedValue read(byte[] key, boolean withValue);
+
+    /** Reads a key again, without changing the version that it is required to have. */
+    VersionedValue reread(byte[] key, boolean withValue);
+
+    /**
+     * Applies the writes if all reads are still current, and returns whether they were. On success, the writes and
+     * everything that was read are acknowledged.
+     *
+     * @param onAdmission may be run as soon as later commits are ordered after this one
+     */
+    boolean commit(Map<ByteBuffer, BufferedWrite> writes, WriteOptions options, Runnable onAdmission);
+
+    /** Whether a read has seen a write that was not acknowledged yet. */
+    boolean hasReadPending();
+
+    /** Waits until the writes that were read are acknowledged. Returns false if one of them may have failed. */
+    boolean awaitPending();
+
+    @Override
+    void close();
+}

@@ -1,0 +1,123 @@
+package io.stave.engine.write;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.stave.engine.common.KeyBytes;
+import io.stave.engine.keydir.Fingerprint;
+import io.stave.engine.lock.Mutex;
+import io.stave.engine.log.GroupRecords;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Shows transactions the writes that are admitted but not yet published, and reports later ones to their ranges. It
+ * shares the lock and the groups of the {@link WriteQueue}. Groups are recycled, so everything is returned as a copy.
+ *
+ * <p>A cursor misses no write. One that is admitted after its {@link RangeWatch} was added is reported to the watch. An
+ * earlier one is either among the {@link PendingKeys} that the cursor gets at that moment, or already published.
+ */
+final class PendingWrites {
+
+    /** Sorting this many keys holds the lock for about a millisecond. */
+    private static final int MAX_SORTED_RECORDS = 4096;
+
+    /**
+     * The latest pending record of a key.
+     *
+     * @param value null for a tombstone, or if it was not asked for
+     */
+    @SuppressWarnings("ArrayRecordComponent") // never compared or hashed
+    record Found(long sequence, boolean tombstone, long expiry, byte @Nullable [] value) {
+
+        /** The record cannot be copied under the lock, so the reader has to wait until it is published. */
+        static final Found UNREADABLE = new Found(0, false, 0, null);
+
+        boolean isReadable() {
+            return sequence != 0;
+        }
+    }
+
+    private final Mutex lock;
+
+    @GuardedBy("lock")
+    private final GroupQueue groups;
+
+    @GuardedBy("lock")
+    private final RangeWatches watches = new RangeWatches();
+
+    @GuardedBy("lock")
+    private PendingKeys keys = PendingKeys.NONE;
+
+    PendingWrites(Mutex lock, GroupQueue groups) {
+        this.lock = lock;
+        this.groups = groups;
+    }
+
+    /** Returns null if the key has no pending record. */
+    @Nullable
+    Found find(Fingerprint fingerprint, KeyBytes key, boolean withValue) {
+        lock.lock();
+        try {
+            WriteGroup group = groups.find(fingerprint.high, fingerprint.low);
+            if (group == null) {
+                return null;
+            }
+            GroupRecords records = group.records;
+            int i = records.find(fingerprint.high, fingerprint.low);
+            boolean copy = withValue && !records.isTombstone(i);
+            if (!records.hasKey(i, key) || (copy && (records.isBlob(i) || records.length(i) > WriteRequest.LARGE))) {
+                return Found.UNREADABLE;
+            }
+            return new Found(
+                    records.sequence(i), records.isTombstone(i), records.expiry(i), copy ? records.copyValue(i) : null);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Starts to report writes to a watch, and returns those that are pending. Returns null if there are too many, in
+     * which case the caller must wait until they are published before it reads.
+     */
+    @Nullable
+    PendingKeys watch(RangeWatch watch) {
+        lock.lock();
+        try {
+            watches.add(watch);
+            List<WriteGroup> unfinished = groups.unfinished();
+            long count = 0;
+            for (WriteGroup group : unfinished) {
+                count += group.records.count();
+            }
+            if (count > MAX_SORTED_RECORDS) {
+                return null;
+            }
+            keys = keys.update(unfinished);
+            return keys;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    void unwatch(List<RangeWatch> ended) {
+        lock.lock();
+        try {
+            watches.removeAll(ended);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Reports the writes of a request to the watches. */
+    @SuppressWarnings("GuardedBy") // the caller holds the same lock through its own field
+    void admitted(WriteRequest request) {
+        assert lock.isHeldByCurrentThread();
+        watches.admitted(request);
+    }
+
+    /** Frees the sorted keys once nothing is pending. */
+    @SuppressWarnings("GuardedBy") // as above
+    void drained() {
+        assert lock.isHeldByCurrentThread();
+        keys = PendingKeys.NONE;
+    }
+}
