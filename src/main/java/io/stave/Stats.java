@@ -25,6 +25,7 @@ import java.util.Objects;
  * @param backPressure throttling of writers because merges cannot keep up
  * @param segments the live segments, ordered by id
  * @param recovery the same as {@link StaveReader#recoveryReport()}
+ * @param rangeIndex memory usage of the range index; since 0.7
  * @since 0.1
  */
 public record Stats(
@@ -41,7 +42,8 @@ public record Stats(
         Snapshots snapshots,
         BackPressure backPressure,
         List<SegmentStats> segments,
-        RecoveryReport recovery) {
+        RecoveryReport recovery,
+        RangeIndex rangeIndex) {
 
     /** Rejects null components and makes an immutable copy of the list. */
     public Stats {
@@ -56,7 +58,52 @@ public record Stats(
         Objects.requireNonNull(backPressure, "backPressure");
         segments = List.copyOf(segments);
         Objects.requireNonNull(recovery, "recovery");
+        Objects.requireNonNull(rangeIndex, "rangeIndex");
     }
+
+    /** Creates the statistics of a store without a range index. */
+    public Stats(
+            Instant time,
+            long uptimeNanos,
+            long keys,
+            long lastVersion,
+            Space space,
+            Blobs blobs,
+            Keydir keydir,
+            Operations operations,
+            Commits commits,
+            Merges merges,
+            Snapshots snapshots,
+            BackPressure backPressure,
+            List<SegmentStats> segments,
+            RecoveryReport recovery) {
+        this(
+                time,
+                uptimeNanos,
+                keys,
+                lastVersion,
+                space,
+                blobs,
+                keydir,
+                operations,
+                commits,
+                merges,
+                snapshots,
+                backPressure,
+                segments,
+                recovery,
+                new RangeIndex(0, 0));
+    }
+
+    /**
+     * Memory usage of the range index, which holds the keys of the ranges that are scanned often.
+     *
+     * @param bytes the estimated heap that this store's index takes
+     * @param limit the heap that the indexes of all stores in the JVM may take together: a sixteenth of the maximum
+     *     heap, and at most 1 GiB
+     * @since 0.7
+     */
+    public record RangeIndex(long bytes, long limit) {}
 
     /**
      * Disk usage of all segments.

@@ -10,10 +10,8 @@ import io.stave.engine.common.KeyBytes;
 import io.stave.engine.range.Bounds;
 import io.stave.engine.range.LiveKeys;
 import io.stave.engine.range.RangeSource;
-import io.stave.engine.range.SortedKeys;
 import io.stave.engine.range.SortedViews;
 import io.stave.engine.range.StoreRange;
-import io.stave.engine.range.Timeline;
 import io.stave.engine.read.Extent;
 import io.stave.engine.read.PointReads;
 import io.stave.engine.read.ReadAhead;
@@ -37,12 +35,12 @@ abstract class AbstractStoreReader implements StaveReader, NonBlockingReads.Sour
     private final LiveKeys keys;
     private final SortedViews views;
 
-    AbstractStoreReader(ReadPath reads, EventDispatcher events, Timeline timeline, SortedViews views) {
+    AbstractStoreReader(ReadPath reads, EventDispatcher events, LiveKeys keys, SortedViews views) {
         this.reads = reads.points();
         this.ahead = reads.ahead();
         this.nonBlocking = reads.nonBlocking();
         this.events = events;
-        this.keys = new LiveKeys(reads, events, timeline, views);
+        this.keys = keys;
         this.views = views;
     }
 
@@ -198,11 +196,6 @@ abstract class AbstractStoreReader implements StaveReader, NonBlockingReads.Sour
 
     final StoreRange range(Bounds bounds) {
         return new StoreRange(this::keys, bounds);
-    }
-
-    /** The store's ordered key index, which snapshots share. */
-    final SortedKeys sortedKeys() {
-        return keys.sorted();
     }
 
     /** Ends the background work of range scans. Called before the store closes its directory. */

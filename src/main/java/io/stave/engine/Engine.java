@@ -33,8 +33,6 @@ import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
-import io.stave.engine.range.SortedViews;
-import io.stave.engine.range.Timeline;
 import io.stave.engine.read.PointReads;
 import io.stave.engine.spi.SelectiveCheckpoints;
 import io.stave.engine.transaction.RetryLoop;
@@ -69,11 +67,7 @@ public final class Engine extends AbstractStoreReader
     private final TransactionContext transactions;
 
     private Engine(StoreComponents components, Options options) {
-        super(
-                components.reads,
-                components.events,
-                new Timeline(components.snapshots::published, components.clock::now),
-                new SortedViews(components.reads::segments, components.directory, components.settings));
+        super(components.reads, components.events, components.keys, components.views);
         this.components = components;
         this.closer = new StoreCloser(components);
         this.options = options;
@@ -350,7 +344,7 @@ public final class Engine extends AbstractStoreReader
     public Snapshot snapshot() {
         Object jfrEvent = components.events.beginOperation();
         try {
-            return components.snapshots.open(components.writeQueue, sortedKeys());
+            return components.snapshots.open(components.keys);
         } finally {
             components.events.ended(jfrEvent, "snapshot");
         }

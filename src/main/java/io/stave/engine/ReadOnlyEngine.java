@@ -15,6 +15,7 @@ import io.stave.engine.io.FileErrors;
 import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.merge.MergePicker;
+import io.stave.engine.range.LiveKeys;
 import io.stave.engine.range.SortedViews;
 import io.stave.engine.range.Timeline;
 import io.stave.engine.readonly.SecondaryStore;
@@ -32,11 +33,21 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
     private final Path path;
 
     private ReadOnlyEngine(SecondaryStore store, StoreDirectory directory, EngineSettings settings) {
+        this(store, directory, new SortedViews(store.reads::segments, directory, settings));
+    }
+
+    private ReadOnlyEngine(SecondaryStore store, StoreDirectory directory, SortedViews views) {
         super(
                 store.reads,
                 store.events,
-                new Timeline(store::published, store.clock::now),
-                new SortedViews(store.reads::segments, directory, settings));
+                new LiveKeys(
+                        store.reads,
+                        store.events,
+                        new Timeline(store::published, store.clock::now),
+                        views,
+                        null,
+                        bounds -> -1),
+                views);
         this.store = store;
         this.path = directory.path();
     }

@@ -119,6 +119,8 @@ public final class StoreCloser {
     private void stopReads() {
         components.snapshots.close();
         components.reads.close();
+        components.index.close();
+        components.sizes.close();
         components.changeSignal.changed(); // wakes change feed readers so that they see the close
     }
 

@@ -14,6 +14,7 @@ import io.stave.engine.common.Counters;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
+import io.stave.engine.common.KeydirMemory;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
 import io.stave.engine.disk.DiskSpace;
@@ -24,9 +25,12 @@ import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.image.ImageSaver;
 import io.stave.engine.image.TableWriter;
+import io.stave.engine.index.RangeIndex;
+import io.stave.engine.index.SpaceSizes;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.lock.Leadership;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.HintProducer;
 import io.stave.engine.log.PeriodicSync;
@@ -38,6 +42,10 @@ import io.stave.engine.merge.CompressionPolicy;
 import io.stave.engine.merge.MergeInputs;
 import io.stave.engine.merge.Merger;
 import io.stave.engine.merge.Sweeper;
+import io.stave.engine.range.Bounds;
+import io.stave.engine.range.LiveKeys;
+import io.stave.engine.range.SortedViews;
+import io.stave.engine.range.Timeline;
 import io.stave.engine.read.BlobFiles;
 import io.stave.engine.read.ReadContext;
 import io.stave.engine.read.ReadPath;
@@ -93,6 +101,10 @@ public final class StoreComponents {
     public final Sweeper sweeper;
     final Blobs blobs;
     final Snapshots snapshots;
+    final RangeIndex index;
+    final SpaceSizes sizes;
+    final SortedViews views;
+    final LiveKeys keys;
     final Checkpoints checkpoints;
     final ImageSaver imageSaver;
 
@@ -189,9 +201,16 @@ public final class StoreComponents {
         this.sealer = new Sealer(writing, hintProducer, this::onSegmentSealed);
         this.log = new ActiveLog(writing, options.segmentLength(), hintProducer, sealer);
         this.periodicSync = new PeriodicSync(log, this::appendSyncMarker, changeSignal, writing);
-        this.snapshots =
-                new Snapshots(reading, reads, reclaimer, options.snapshotBytes(), recovered.nextSequence() - 1);
-        this.keydirUpdater = new KeydirUpdater(keydir, segments, liveBlobs, snapshots, hintProducer::supersede);
+        Mutex publication = new Mutex();
+        this.snapshots = new Snapshots(
+                reading, reads, reclaimer, publication, options.snapshotBytes(), recovered.nextSequence() - 1);
+        this.index = new RangeIndex(publication, snapshots::published, settings.index());
+        this.sizes = new SpaceSizes(publication, reads, clock, new KeydirMemory(directory, Runnable::run));
+        this.views = new SortedViews(reads::segments, directory, settings);
+        this.keys =
+                new LiveKeys(reads, events, new Timeline(snapshots::published, clock::now), views, index, this::size);
+        this.keydirUpdater =
+                new KeydirUpdater(keydir, segments, liveBlobs, snapshots, index, sizes, hintProducer::supersede);
         this.controller = new MergeController(segments, sizing, options.mergePolicy(), settings.clock(), this::calls);
         GroupCommit groupCommit = new GroupCommit(
                 writing,
@@ -304,6 +323,10 @@ public final class StoreComponents {
     // The callbacks below close the cycles in the diagram, so they use components that are created after their callers.
     // No constructor may call them or wake a worker: StoreOpener starts the work.
 
+    private long size(Bounds bounds) {
+        return sizes.size(bounds.from(), bounds.to(), () -> snapshots.open(keys));
+    }
+
     private void appendSyncMarker() {
         writeQueue.atBarrier(log::appendSyncMarker);
     }
@@ -358,7 +381,7 @@ public final class StoreComponents {
     }
 
     Stats peekStats() {
-        return report.of(keydir, segments, liveBlobs, writeQueue, merger, snapshots, controller);
+        return report.of(keydir, segments, liveBlobs, writeQueue, merger, snapshots, index, controller);
     }
 
     StoreHealth health() {

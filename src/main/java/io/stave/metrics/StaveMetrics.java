@@ -211,6 +211,13 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
                 .bytes());
         list.gauge("stave.keydir.load", "", "Load factor of the keydir", stats -> stats.keydir()
                 .load());
+        bytes(list, "stave.range.index.memory", "Heap used by the range index", stats -> stats.rangeIndex()
+                .bytes());
+        bytes(
+                list,
+                "stave.range.index.limit",
+                "Heap that the range indexes of all stores may use",
+                stats -> stats.rangeIndex().limit());
         list.gauge("stave.snapshots", "snapshots", "Open snapshots", stats -> stats.snapshots()
                 .open());
         list.timeGauge(

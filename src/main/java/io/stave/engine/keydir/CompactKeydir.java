@@ -129,6 +129,22 @@ public final class CompactKeydir implements KeyDirectory {
         }
     }
 
+    /** Receives a fingerprint and its location, which is valid only during the call. */
+    public interface EntryVisitor {
+        void visit(long high, int low, Location location);
+    }
+
+    /**
+     * Visits all entries, in a scattered order. In the order of their slots, they would pile up in one run if they were
+     * inserted into a smaller table.
+     */
+    public void forEachEntry(EntryVisitor visitor) {
+        Location each = new Location();
+        for (Stripe stripe : stripes) {
+            stripe.forEachEntry(each, visitor);
+        }
+    }
+
     /** The current size of a stripe's table. */
     public long tableBytes(int stripe) {
         return stripes[stripe].bytes();

@@ -2,6 +2,7 @@ package io.stave.engine.keydir;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.function.Consumer;
@@ -209,6 +210,23 @@ final class SlotTable {
             if (high(at) != 0 && (packed(at) & flags) != 0) {
                 into.set(segment(at), packed(at));
                 visitor.accept(into);
+            }
+        }
+    }
+
+    /** See {@link CompactKeydir#forEachEntry}. There must be no concurrent writes. */
+    void forEachEntry(Location into, CompactKeydir.EntryVisitor visitor) {
+        int count = end / SLOT;
+        int stride = (int) (count * 0.618) + 1;
+        while (count > 0
+                && BigInteger.valueOf(stride).gcd(BigInteger.valueOf(count)).intValue() != 1) {
+            stride++;
+        }
+        for (int i = 0, slot = 0; i < count; i++, slot = (slot + stride) % count) {
+            int at = slot * SLOT;
+            if (high(at) != 0) {
+                into.set(segment(at), packed(at));
+                visitor.visit(high(at), low(at), into);
             }
         }
     }

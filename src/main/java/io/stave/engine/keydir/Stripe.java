@@ -310,6 +310,15 @@ final class Stripe {
         }
     }
 
+    void forEachEntry(Location into, CompactKeydir.EntryVisitor visitor) {
+        lock.lock();
+        try {
+            loadedTable().forEachEntry(into, visitor);
+        } finally {
+            lock.unlock();
+        }
+    }
+
     void close() {
         lock.lock();
         try {

@@ -26,7 +26,7 @@ final class CursorReadAhead {
 
     /** Returns the extent of the current key, if any. After a retry it may be another key's, which the read ignores. */
     @Nullable
-    Extent advance(MergedKeys keys) {
+    Extent advance(CandidateKeys keys) {
         if (reached == 0) {
             predicted = keys.lengths().start();
         }

@@ -118,6 +118,11 @@ final class DeadKeyFilter {
                 || (sequence <= published && (tombstone || (expiry != RecordFormat.NO_EXPIRY && hasPassed(expiry))));
     }
 
+    /** The latest expiry that the scan has relied on, in epoch milliseconds. */
+    long notBefore() {
+        return notBefore;
+    }
+
     /** Counts entries that the scan read without producing a result. */
     void wasted(int entries) {
         wasted += entries;

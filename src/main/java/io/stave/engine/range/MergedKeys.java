@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * dead. The runs are kept in a binary heap ordered by their current keys, which {@link DeferredRuns} join as the scan
  * reaches them. Not thread-safe.
  */
-public final class MergedKeys {
+public final class MergedKeys extends CandidateKeys {
 
     @SuppressWarnings("ArrayRecordComponent") // never compared or hashed
     private record Position(
@@ -30,6 +30,8 @@ public final class MergedKeys {
     private int avoidableSeeks;
 
     private Position current = START;
+    private long stepsLeft = Long.MAX_VALUE;
+    private byte @Nullable [] stoppedAt;
 
     /** The positions after the current one that {@link #peek} has found, and the failure that follows them, if any. */
     private final ArrayDeque<Position> peeked = new ArrayDeque<>(0);
@@ -67,8 +69,23 @@ public final class MergedKeys {
         }
     }
 
+    @Override
     ScanLengths lengths() {
         return workspace.lengths();
+    }
+
+    /** Makes the scan end early, once it has looked at this many keys, dead or alive. */
+    void limit(int steps) {
+        stepsLeft = steps;
+    }
+
+    /** The first key that the scan has not looked at because of its limit, or null. */
+    byte @Nullable [] stoppedAt() {
+        return stoppedAt;
+    }
+
+    DeadKeyFilter filter() {
+        return filter;
     }
 
     /** The number of initial seeks that an up-to-date {@link SortedView} would have deferred. */
@@ -77,6 +94,7 @@ public final class MergedKeys {
     }
 
     /** Advances to the next possibly live key, or returns false at the end of the bounds. */
+    @Override
     boolean next() throws IOException {
         Position next = peeked.poll();
         if (next == null) {
@@ -94,6 +112,7 @@ public final class MergedKeys {
      * Returns the current key and those that follow, about {@code count} in all. A failure ends the list early, and is
      * thrown when {@link #next} reaches it.
      */
+    @Override
     List<byte[]> peek(int count) {
         try {
             while (deferred == null && peeked.size() < count - 1) {
@@ -127,6 +146,10 @@ public final class MergedKeys {
         for (seekDueRuns(); size > 0; seekDueRuns()) {
             KeyRun top = heap[0];
             byte[] reached = Arrays.copyOfRange(top.bytes(), top.keyAt, top.keyAt + top.keyLength);
+            if (stepsLeft-- == 0) {
+                stoppedAt = reached;
+                return null;
+            }
             Span dead = filter.covering(reached, top.maxSequence);
             if (dead != null) {
                 Bounds rest = filter.beyond(dead);
@@ -240,7 +263,17 @@ public final class MergedKeys {
         return bounds.descending() ? order > 0 : order < 0;
     }
 
-    /** The current key, which must not be modified. */
+    @Override
+    public MergedKeys located() {
+        return this;
+    }
+
+    @Override
+    public boolean isExact() {
+        return false;
+    }
+
+    @Override
     public byte[] key() {
         return current.key;
     }
@@ -267,12 +300,12 @@ public final class MergedKeys {
         return current.tombstone;
     }
 
-    /** The record's expiry in epoch milliseconds, or {@link io.stave.engine.format.segment.RecordFormat#NO_EXPIRY}. */
+    @Override
     public long expiry() {
         return current.expiry;
     }
 
-    /** Ends the scan. Optional, but must not be called twice. */
+    @Override
     void close() {
         size = 0;
         workspace.recycle();

@@ -28,7 +28,7 @@ public final class RangeCursor<T> implements Range.Cursor<T>, ExpiryCursor {
     /** The original bounds. */
     private final Bounds bounds;
 
-    private @Nullable MergedKeys keys;
+    private @Nullable CandidateKeys keys;
 
     /** The last key reached, and whether it has yet to be looked up. */
     private byte @Nullable [] last;
@@ -42,7 +42,7 @@ public final class RangeCursor<T> implements Range.Cursor<T>, ExpiryCursor {
     /** Looks up a key. Returns the cursor's element, or null if the key is absent. */
     public interface Lookup<T> {
         @Nullable
-        T at(MergedKeys keys) throws IOException;
+        T at(CandidateKeys keys) throws IOException;
     }
 
     public RangeCursor(RangeSource source, Bounds bounds, Lookup<T> look) {
@@ -79,7 +79,7 @@ public final class RangeCursor<T> implements Range.Cursor<T>, ExpiryCursor {
         damage = null;
         while (true) {
             try {
-                MergedKeys open = keys;
+                CandidateKeys open = keys;
                 if (open == null) {
                     open = source.open(last == null ? bounds : bounds.after(last), damagedSegments);
                     keys = open;
@@ -105,6 +105,9 @@ public final class RangeCursor<T> implements Range.Cursor<T>, ExpiryCursor {
                     | FormatVersionException
                     | StoreIOException e) {
                 damage = pending || e instanceof CorruptionException ? e : null;
+                if (!pending && keys != null && keys.located() == null) {
+                    keys = null; // the segments could not be opened, so start again with any that are to be skipped
+                }
                 throw pending && e instanceof CorruptionException corruption
                         ? corruption.withKey(Objects.requireNonNull(keys).key())
                         : e;

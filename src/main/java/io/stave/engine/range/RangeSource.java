@@ -20,14 +20,19 @@ public interface RangeSource {
      * @throws io.stave.CorruptionException if corruption in another segment hides some of its keys
      * @throws SegmentReplacedException if a merge has replaced a segment concurrently
      */
-    MergedKeys open(Bounds bounds, Set<String> damaged) throws IOException;
+    CandidateKeys open(Bounds bounds, Set<String> damaged) throws IOException;
 
     /** Whether the current key of {@code keys} exists. */
-    boolean contains(MergedKeys keys) throws IOException;
+    boolean contains(CandidateKeys keys) throws IOException;
 
     /** Returns the entry of the current key, or null if it is absent. {@code ahead} may hold its record. */
     @Nullable
-    Entry entry(MergedKeys keys, @Nullable Extent ahead) throws IOException;
+    Entry entry(CandidateKeys keys, @Nullable Extent ahead) throws IOException;
 
     ReadAhead readAhead();
+
+    /** Returns the number of keys within the bounds if it is known without a scan, or else -1. */
+    default long count(Bounds bounds) {
+        return -1;
+    }
 }

@@ -45,20 +45,26 @@ public final class SortedKeys {
 
     /** {@code files} opens segments, which stay open while this object is in use. */
     SortedKeys(SortedViews views, Function<Segment, ReadableFile> files) {
-        this(views, files, null);
+        this(views, files, null, DeadRanges.NONE);
     }
 
-    private SortedKeys(SortedViews views, Function<Segment, ReadableFile> files, @Nullable SortedKeys store) {
+    private SortedKeys(
+            SortedViews views, Function<Segment, ReadableFile> files, @Nullable SortedKeys store, DeadRanges known) {
         this.views = views;
         this.files = files;
         this.store = store;
         this.workspaces = store == null ? new ScanWorkspace.Pool() : store.workspaces;
-        this.dead = new AtomicReference<>(store == null ? DeadRanges.NONE : store.dead.get());
+        this.dead = new AtomicReference<>(known);
     }
 
-    /** Creates the sorted keys for a snapshot of this store. Must be called at the snapshot's point in time. */
-    public SortedKeys forSnapshot(Function<Segment, ReadableFile> snapshotFiles) {
-        return new SortedKeys(views, snapshotFiles, this);
+    /** Returns a factory of the sorted keys for a snapshot of this store. Must be called at its point in time. */
+    public Supplier<SortedKeys> forSnapshot(Function<Segment, ReadableFile> snapshotFiles) {
+        DeadRanges known = Objects.requireNonNull(dead.get());
+        return () -> new SortedKeys(views, snapshotFiles, this, known);
+    }
+
+    ScanWorkspace takeWorkspace() {
+        return workspaces.take();
     }
 
     /**

@@ -39,6 +39,12 @@ public final class StoreRange implements Range {
     }
 
     @Override
+    public long count() {
+        long known = sources.get().count(bounds);
+        return known >= 0 ? known : Range.super.count();
+    }
+
+    @Override
     public Cursor<byte[]> keys() {
         return keys(key -> false);
     }

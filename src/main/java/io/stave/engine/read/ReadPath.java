@@ -183,6 +183,7 @@ public final class ReadPath {
      * call this first, inside the reader epoch.
      */
     public void loadIfCold(Segment segment, int offset, int length) {
+        assert ReaderEpoch.isEntered();
         Mapping mapping = segment.mapping();
         if (cold.isCold(mapping, offset, length)) {
             cold.load(mapping, offset, length);

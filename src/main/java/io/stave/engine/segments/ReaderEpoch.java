@@ -1,5 +1,6 @@
 package io.stave.engine.segments;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.lock.Mutex;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -38,13 +39,30 @@ public final class ReaderEpoch {
 
     private final Mutex mutex = new Mutex();
 
-    // Guarded by the mutex.
+    @GuardedBy("mutex")
     private final ArrayDeque<Retired> retired = new ArrayDeque<>();
 
     private record Retired(long epoch, Runnable free) {}
 
+    /** How deeply each thread has entered any epoch. Maintained only with {@code -ea}. */
+    private static final ThreadLocal<int[]> DEPTH = new ThreadLocal<>();
+
+    /** Whether this thread is inside an epoch. Only for {@code assert} statements. */
+    public static boolean isEntered() {
+        return DEPTH.get() != null && DEPTH.get()[0] > 0;
+    }
+
+    private static boolean track(int change) {
+        if (DEPTH.get() == null) {
+            DEPTH.set(new int[1]);
+        }
+        DEPTH.get()[0] += change;
+        return true;
+    }
+
     /** Starts a read. The result must be passed to {@link #exit}. */
     public int enter() {
+        assert track(1);
         int stripe = (int) Thread.currentThread().getId() & (stripes - 1);
         for (; ; ) {
             long e = epoch;
@@ -60,6 +78,7 @@ public final class ReaderEpoch {
     /** Ends a read. */
     public void exit(int slot) {
         readers.getAndDecrement(slot);
+        assert track(-1);
     }
 
     /** Schedules {@code free} to be run by a later {@link #reclaim}, once all current readers have left. */
@@ -118,6 +137,7 @@ public final class ReaderEpoch {
     }
 
     /** Requires that all current readers entered in this epoch. */
+    @GuardedBy("mutex")
     private void takeOlderThanEpoch(List<Runnable> free) {
         while (!retired.isEmpty() && retired.getFirst().epoch < epoch) {
             free.add(retired.removeFirst().free);

@@ -8,14 +8,16 @@ import java.util.Set;
  * Pins the files of the store's current segments, so that merges cannot delete them until it is closed. Unlike a
  * snapshot, it does not track which records were live.
  */
-public final class FilePin implements AutoCloseable {
+public final class FilePin implements AutoCloseable, PinnedFiles.Holder {
 
     private final Snapshots snapshots;
     private final List<Segment> segments;
     private final Set<Segment> held;
     private final long version;
+    private final long serial;
 
-    FilePin(Snapshots snapshots, List<Segment> segments, long version) {
+    FilePin(Snapshots snapshots, List<Segment> segments, long version, long serial) {
+        this.serial = serial;
         this.snapshots = snapshots;
         this.segments = List.copyOf(segments);
         this.held = Set.copyOf(segments);
@@ -32,7 +34,13 @@ public final class FilePin implements AutoCloseable {
         return version;
     }
 
-    boolean covers(Segment segment) {
+    @Override
+    public long serial() {
+        return serial;
+    }
+
+    @Override
+    public boolean covers(Segment segment) {
         return held.contains(segment);
     }
 

@@ -1,5 +1,6 @@
 package io.stave.engine.snapshot;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.BlobReader;
 import io.stave.Entry;
 import io.stave.SnapshotOverflowException;
@@ -12,20 +13,18 @@ import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.PerThread;
 import io.stave.engine.io.ReadableFile;
-import io.stave.engine.keydir.Location;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.range.LiveKeys;
 import io.stave.engine.range.SortedKeys;
 import io.stave.engine.read.ValueChannel;
-import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.RecordReader;
 import io.stave.engine.segments.Segment;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.HashSet;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -36,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * garbage collector can detect when those are leaked.
  *
  * <p>Whether a record was live when the snapshot was opened is derived from the current keydir and the
- * {@link SnapshotUndoLog}, which writers update before they change the keydir:
+ * {@link UndoChain}, which writers update before they change the keydir:
  *
  * <pre>
  *   writer                                     reader, for record r at location p
@@ -48,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The reader checks the keydir first. If it sees a change there, the undo log already has the previous location.
  */
-final class OpenSnapshot {
+final class OpenSnapshot implements PinnedFiles.Holder {
 
     static final PerThread<RecordReader> READER = new PerThread<>(RecordReader::new);
 
@@ -61,21 +60,46 @@ final class OpenSnapshot {
 
     private final AtomicReference<@Nullable SegmentWalk> spareWalk = new AtomicReference<>();
     private final Map<Segment, ReadableFile> segmentFiles = new ConcurrentHashMap<>();
-    private final SortedKeys keys;
+    private final long serial;
+    private final LiveKeys storeKeys;
+    private final Supplier<SortedKeys> newKeys;
 
-    /** Creates the exception that explains why the snapshot ended; null while it is open. Written under the mutex. */
+    /**
+     * Creates the exception that explains why the snapshot ended; null while it is open. Written under the publication
+     * lock.
+     */
     private volatile @Nullable Supplier<StaveException> ended;
 
     private final Mutex mutex = new Mutex();
 
-    // Guarded by the mutex.
-    private final Set<Closeable> files = new HashSet<>();
+    @GuardedBy("mutex")
+    private final List<Closeable> files = new ArrayList<>(0);
 
-    OpenSnapshot(Snapshots snapshots, SnapshotPoint point, SnapshotUndoLog undoLog, SortedKeys storeKeys) {
+    /** Created for the first scan that the range index cannot serve. */
+    @GuardedBy("mutex")
+    private @Nullable SortedKeys keys;
+
+    OpenSnapshot(Snapshots snapshots, long serial, SnapshotPoint point, SnapshotUndoLog undoLog, LiveKeys storeKeys) {
         this.snapshots = snapshots;
+        this.serial = serial;
         this.point = point;
         this.undoLog = undoLog;
-        this.keys = storeKeys.forSnapshot(this::file);
+        this.storeKeys = storeKeys;
+        this.newKeys = storeKeys.sorted().forSnapshot(this::file);
+    }
+
+    @Override
+    public long serial() {
+        return serial;
+    }
+
+    @Override
+    public boolean covers(Segment segment) {
+        return point.covers(segment.handle());
+    }
+
+    LiveKeys storeKeys() {
+        return storeKeys;
     }
 
     StoreLog log() {
@@ -105,44 +129,17 @@ final class OpenSnapshot {
 
     // ---- writers
 
-    /**
-     * Records the location of a key that is about to change, if that record is live in the snapshot. Called inside the
-     * reader epoch. A failure ends the snapshot and does not affect the writer.
-     */
-    void remember(long high, int low, Location present, LiveSegments segments) {
-        try {
-            SnapshotPoint.Extent extent = point.extent(present.segment);
-            if (extent == null) {
-                rememberCopy(high, low, present, segments);
-            } else if (present.offset < extent.length()) {
-                undoLog.recordLocation(high, low, present.segment, present.offset, present.length);
-            }
-        } catch (SnapshotUndoLog.LimitException e) {
-            long count = undoLog.count();
-            end(() -> new SnapshotOverflowException(point.sequence(), count, undoLog.limit()));
-        } catch (StaveException e) {
-            end(() -> e);
-        } catch (RuntimeException | OutOfMemoryError e) {
+    /** Ends the snapshot because it cannot track another key, after {@code tracked} of them. */
+    void fail(Throwable cause, long tracked) {
+        if (cause instanceof SnapshotUndoLog.LimitException) {
+            end(() -> new SnapshotOverflowException(point.sequence(), tracked, undoLog.limit()));
+        } else if (cause instanceof StaveException failure) {
+            end(() -> failure);
+        } else {
             end(() -> new StoreIOException(
                     "The snapshot of version " + point.sequence()
                             + " is no longer valid: there is no memory to track an overwritten key",
-                    new IOException(e)));
-        }
-    }
-
-    /**
-     * Handles a record in a segment newer than the snapshot. If the record itself is older, a merge has copied it
-     * there, and it is identified by its sequence.
-     */
-    private void rememberCopy(long high, int low, Location present, LiveSegments segments) {
-        Segment segment = segments.get(present.segment);
-        if (segment == null || segment.minSequence() > point.sequence()) {
-            return;
-        }
-        loadIfCold(segment, present.offset, present.length);
-        long sequence = READER.get().sequence(segment, present.offset, present.length);
-        if (sequence <= point.sequence()) {
-            undoLog.recordSequence(high, low, sequence);
+                    new IOException(cause)));
         }
     }
 
@@ -186,13 +183,14 @@ final class OpenSnapshot {
 
     /** The snapshot's keys in order, sorted on demand. */
     SortedKeys keys() {
-        return keys;
-    }
-
-    /** Returns a segment of this snapshot. */
-    Segment segment(int handle) {
-        return Objects.requireNonNull(point.extent(handle), "segment is not part of this snapshot")
-                .segment();
+        mutex.lock();
+        try {
+            SortedKeys sorted = keys == null ? newKeys.get() : keys;
+            keys = sorted;
+            return sorted;
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Returns a segment's file, which stays open as long as the snapshot. */
@@ -208,7 +206,7 @@ final class OpenSnapshot {
 
     /** Reads a record in one of the snapshot's segments. It is valid until the calling thread reads another. */
     RecordCursor read(int handle, int offset, int length) throws IOException {
-        Segment segment = segment(handle);
+        Segment segment = point.segment(handle);
         RecordCursor record = snapshots.reads().points().record(segment, offset, length);
         if (record != null) {
             return record;
@@ -229,11 +227,14 @@ final class OpenSnapshot {
 
     /** Returns a copy of a record's key and value. */
     Entry entry(RecordCursor record) {
+        return new Entry(record.key(), value(record), record.sequence(), ExpiryClock.instant(record.expiry()));
+    }
+
+    byte[] value(RecordCursor record) {
         byte[] value = record.value();
-        if (record.kind() == RecordFormat.BLOB) {
-            value = snapshots.blobs().readAll(snapshots.blobs().open(value));
-        }
-        return new Entry(record.key(), value, record.sequence(), ExpiryClock.instant(record.expiry()));
+        return record.kind() == RecordFormat.BLOB
+                ? snapshots.blobs().readAll(snapshots.blobs().open(value))
+                : value;
     }
 
     /** Opens a record's value for streaming. The reader outlives the snapshot. */
@@ -260,20 +261,26 @@ final class OpenSnapshot {
 
     /** Ends the snapshot and frees its resources. Returns false if it had already ended. Thread-safe. */
     boolean end(Supplier<StaveException> why) {
-        Set<Closeable> open;
-        mutex.lock();
+        Mutex publication = snapshots.lock();
+        publication.lock();
         try {
             if (ended != null) {
                 return false;
             }
             ended = why;
-            open = new HashSet<>(files);
+            snapshots.remove(this);
+        } finally {
+            publication.unlock();
+        }
+        List<Closeable> open;
+        mutex.lock();
+        try {
+            open = List.copyOf(files);
+            keys = null;
         } finally {
             mutex.unlock();
         }
         snapshots.ended(this);
-        undoLog.close();
-        keys.clear();
         open.forEach(this::close);
         spareWalk.set(null);
         return true;

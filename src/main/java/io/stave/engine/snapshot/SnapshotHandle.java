@@ -28,10 +28,10 @@ final class SnapshotHandle implements Snapshot {
     private final Cleanup watch;
     private final Cleaner.Cleanable cleanable;
 
-    SnapshotHandle(Snapshots snapshots, OpenSnapshot snapshot) {
+    SnapshotHandle(Snapshots snapshots, OpenSnapshot snapshot, @Nullable Throwable opened) {
         this.snapshots = snapshots;
         this.snapshot = snapshot;
-        this.watch = new Cleanup(snapshot);
+        this.watch = new Cleanup(snapshot, snapshots.traces(), opened);
         this.cleanable = LeakDetector.CLEANER.register(this, watch);
     }
 
@@ -46,24 +46,29 @@ final class SnapshotHandle implements Snapshot {
     /** Runs once, on close or when the unclosed handle is collected. Must not refer to the handle. */
     private static final class Cleanup implements Runnable {
         private final OpenSnapshot snapshot;
-        private final Throwable opened = new Throwable("it was opened here");
+        private final OpenTraces traces;
+        private final @Nullable Throwable opened;
         private volatile boolean closed;
 
-        Cleanup(OpenSnapshot snapshot) {
+        Cleanup(OpenSnapshot snapshot, OpenTraces traces, @Nullable Throwable opened) {
             this.snapshot = snapshot;
+            this.traces = traces;
+            this.opened = opened;
         }
 
         @Override
         public void run() {
-            boolean held = snapshot.end(SnapshotClosedException::new);
-            if (held && !closed) {
+            if (!snapshot.end(SnapshotClosedException::new) || closed) {
+                return;
+            }
+            String leak = "a snapshot of version " + snapshot.point().sequence()
+                    + " was never closed and held memory and disk space until now. ";
+            if (opened == null) {
+                traces.missed();
                 snapshot.log()
-                        .warn(
-                                "a snapshot of version "
-                                        + snapshot.point().sequence()
-                                        + " was never closed and held memory and disk space until now. The stack trace shows where"
-                                        + " it was opened.",
-                                opened);
+                        .warn(leak + "The warnings about later snapshots will show where they were opened.", null);
+            } else {
+                snapshot.log().warn(leak + "The stack trace shows where it was opened.", opened);
             }
         }
     }
@@ -93,6 +98,11 @@ final class SnapshotHandle implements Snapshot {
     }
 
     @Override
+    public byte @Nullable [] get(byte[] key) {
+        return new SnapshotLookup(this, snapshots, key).value();
+    }
+
+    @Override
     public @Nullable Entry getEntry(byte[] key) {
         return new SnapshotLookup(this, snapshots, key).entry();
     }
@@ -104,7 +114,7 @@ final class SnapshotHandle implements Snapshot {
 
     @Override
     public boolean contains(byte[] key) {
-        return new SnapshotLookup(this, snapshots, key).exists();
+        return new SnapshotLookup(this, snapshots, key).exists(false);
     }
 
     /** Cold records are first fetched into the page cache in parallel, which helps unless their keys have changed. */
@@ -113,12 +123,13 @@ final class SnapshotHandle implements Snapshot {
         List<byte[]> all = List.copyOf(keys);
         List<byte @Nullable []> values = new ArrayList<>(all.size());
         ReadAhead ahead = snapshots.reads().ahead();
+        VisibilityCheck visibility = snapshots.visibility(snapshot);
         int fetched = 0;
         for (int i = 0; i < all.size(); i++) {
             if (i >= fetched && ahead.isWorthwhile()) {
                 fetched = i + ahead.fetch(all.subList(i, all.size())).size();
             }
-            values.add(get(all.get(i)));
+            values.add(new SnapshotLookup(this, snapshots, visibility, all.get(i)).value());
         }
         return values;
     }
@@ -139,7 +150,7 @@ final class SnapshotHandle implements Snapshot {
 
     private RangeSource ordered() {
         snapshot.ensureOpen();
-        return new SnapshotKeys(this, snapshots, SnapshotKeys.ANY_SEQUENCE);
+        return SnapshotKeys.of(this, snapshots);
     }
 
     /** Opens a cursor that converts each record with {@code shape}. */
@@ -157,7 +168,7 @@ final class SnapshotHandle implements Snapshot {
     @Override
     public long undoBytes() {
         snapshot.ensureOpen();
-        return snapshot.undoLog().bytes();
+        return snapshots.undo().bytes(snapshot);
     }
 
     @Override

@@ -4,8 +4,10 @@ import io.stave.CorruptionException;
 import io.stave.Entry;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.range.Bounds;
+import io.stave.engine.range.CandidateKeys;
 import io.stave.engine.range.MergedKeys;
 import io.stave.engine.range.RangeSource;
 import io.stave.engine.range.ScanView;
@@ -41,8 +43,21 @@ final class SnapshotKeys implements RangeSource {
     /** Limits the scan to the segments that can hold a record with this sequence. */
     private final long wantedSequence;
 
-    SnapshotKeys(SnapshotHandle handle, Snapshots snapshots, long wantedSequence) {
+    private final boolean usesIndex;
+
+    static SnapshotKeys of(SnapshotHandle handle, Snapshots snapshots) {
+        return new SnapshotKeys(
+                handle, snapshots, ANY_SEQUENCE, !handle.snapshot().point().partlyPublished());
+    }
+
+    /** Returns the source for a point read that has to search the segments, since the index would only look it up. */
+    static SnapshotKeys searching(SnapshotHandle handle, Snapshots snapshots, long wantedSequence) {
+        return new SnapshotKeys(handle, snapshots, wantedSequence, false);
+    }
+
+    private SnapshotKeys(SnapshotHandle handle, Snapshots snapshots, long wantedSequence, boolean usesIndex) {
         this.wantedSequence = wantedSequence;
+        this.usesIndex = usesIndex;
         this.handle = handle;
         this.snapshot = handle.snapshot();
         this.snapshots = snapshots;
@@ -55,7 +70,14 @@ final class SnapshotKeys implements RangeSource {
     }
 
     @Override
-    public MergedKeys open(Bounds bounds, Set<String> damaged) throws IOException {
+    public CandidateKeys open(Bounds bounds, Set<String> damaged) throws IOException {
+        SnapshotPoint point = snapshot.point();
+        return usesIndex && damaged.isEmpty()
+                ? snapshot.storeKeys().indexed(bounds, point.sequence(), point.time(), rest -> merge(rest, damaged))
+                : merge(bounds, damaged);
+    }
+
+    private MergedKeys merge(Bounds bounds, Set<String> damaged) throws IOException {
         try {
             return snapshot.keys().merge(this::view, bounds, damaged);
         } catch (CorruptionException e) {
@@ -81,7 +103,7 @@ final class SnapshotKeys implements RangeSource {
     private record View(SnapshotPoint point, long published, long time, List<Segment> segments) implements ScanView {
         @Override
         public long length(Segment segment) {
-            return Objects.requireNonNull(point.extent(segment.handle())).length();
+            return point.length(segment.handle());
         }
 
         @Override
@@ -91,8 +113,18 @@ final class SnapshotKeys implements RangeSource {
     }
 
     @Override
-    public boolean contains(MergedKeys keys) throws IOException {
-        return newestWasLive(keys) || published(keys, RecordCursor::key) != null;
+    public boolean contains(CandidateKeys keys) throws IOException {
+        MergedKeys located = keys.located();
+        if (located != null) {
+            return newestWasLive(located) || published(located, RecordCursor::key) != null;
+        }
+        // A key with an expiry may have been swept before the clock was set back.
+        boolean exact = keys.isExact();
+        return (exact && keys.expiry() == RecordFormat.NO_EXPIRY) || lookUp(keys).exists(exact);
+    }
+
+    private SnapshotLookup lookUp(CandidateKeys keys) {
+        return new SnapshotLookup(handle, snapshots, visibility, keys.key());
     }
 
     @Override
@@ -102,12 +134,13 @@ final class SnapshotKeys implements RangeSource {
 
     /** Reads the record again, from the page cache unless the key has changed since the snapshot. */
     @Override
-    public @Nullable Entry entry(MergedKeys keys, @Nullable Extent ahead) throws IOException {
-        return read(keys, snapshot::entry);
+    public @Nullable Entry entry(CandidateKeys keys, @Nullable Extent ahead) throws IOException {
+        return keys.located() == null ? lookUp(keys).entry() : read(keys, snapshot::entry);
     }
 
     /** Converts the record of the current key, or returns null if the key is absent. */
-    <T> @Nullable T read(MergedKeys keys, Function<RecordCursor, T> convert) throws IOException {
+    <T> @Nullable T read(CandidateKeys candidates, Function<RecordCursor, T> convert) throws IOException {
+        MergedKeys keys = Objects.requireNonNull(candidates.located());
         return newestWasLive(keys)
                 ? read(keys.segment(), keys.offset(), keys.length(), convert)
                 : published(keys, convert);

@@ -33,11 +33,19 @@ final class SnapshotLookup {
     private final byte[] key;
 
     SnapshotLookup(SnapshotHandle handle, Snapshots snapshots, byte[] key) {
+        this(handle, snapshots, snapshots.visibility(handle.snapshot()), key);
+    }
+
+    SnapshotLookup(SnapshotHandle handle, Snapshots snapshots, VisibilityCheck visibility, byte[] key) {
         this.handle = handle;
         this.snapshot = handle.snapshot();
         this.snapshots = snapshots;
-        this.visibility = snapshots.visibility(snapshot);
+        this.visibility = visibility;
         this.key = key;
+    }
+
+    byte @Nullable [] value() {
+        return read(visibility.locate(KeyBytes.of(key)), snapshot::value);
     }
 
     @Nullable
@@ -50,15 +58,16 @@ final class SnapshotLookup {
         return read(visibility.locate(KeyBytes.of(key)), snapshot::reader);
     }
 
-    boolean exists() {
+    /** {@code unexpired} is whether the key's record is already known not to have expired. */
+    boolean exists(boolean unexpired) {
         VisibilityCheck.Found found = visibility.locate(KeyBytes.of(key));
         Location at = visibility.location();
         boolean inSnapshot = found == VisibilityCheck.Found.IN_SNAPSHOT;
-        if (inSnapshot && (at.flags & Location.EXPIRY) == 0) {
+        if (inSnapshot && (unexpired || (at.flags & Location.EXPIRY) == 0)) {
             return true;
         }
         if ((inSnapshot || found == VisibilityCheck.Found.IN_OTHER_SEGMENT) && RecordHeads.isLong(at.length)) {
-            return existsByHead(inSnapshot ? snapshot.segment(at.segment) : visibility.segment(), at);
+            return existsByHead(inSnapshot ? snapshot.point().segment(at.segment) : visibility.segment(), at);
         }
         return found == VisibilityCheck.Found.BY_SEQUENCE
                 ? isListed(SnapshotUndoLog.sequence(at))
@@ -122,12 +131,12 @@ final class SnapshotLookup {
     }
 
     private boolean isListed(long sequence) {
-        SnapshotKeys source = new SnapshotKeys(handle, snapshots, sequence);
+        SnapshotKeys source = SnapshotKeys.searching(handle, snapshots, sequence);
         return first(source, keys -> source.contains(keys) ? key : null) != null;
     }
 
     private <T> @Nullable T search(long sequence, Function<RecordCursor, T> convert) {
-        SnapshotKeys source = new SnapshotKeys(handle, snapshots, sequence);
+        SnapshotKeys source = SnapshotKeys.searching(handle, snapshots, sequence);
         return first(source, keys -> source.read(keys, convert));
     }
 

@@ -6,106 +6,75 @@ import io.stave.engine.segments.Overlay;
 import io.stave.engine.segments.Segment;
 import java.util.ArrayList;
 import java.util.List;
-import org.agrona.collections.Hashing;
-import org.agrona.collections.Int2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** The point in time of a snapshot: its sequence, clock time and segment lengths. Immutable. */
-final class SnapshotPoint {
+/**
+ * The point in time of a snapshot.
+ *
+ * @param end where the published part of the log ended. Records after it may be in the files already
+ * @param time the clock time, in epoch milliseconds
+ * @param partlyPublished whether the store had stopped in the middle of publishing the last group before {@code end}.
+ *     If so, a key's latest record may not be the visible one
+ * @param overlay the overlay that such a group has left in place if it contains a batch, or null
+ */
+record SnapshotPoint(
+        LogEnd end,
+        long time,
+        SegmentSet set,
+        boolean partlyPublished,
+        @Nullable Overlay overlay) {
 
-    private final long sequence;
-    private final boolean partlyPublished;
-    private final long time;
-    private final List<Extent> extents;
-    private final Int2ObjectHashMap<Extent> byHandle;
-    private final @Nullable Overlay overlay;
+    /** A position in the log. Before the first write since the open, it is in no segment, and the id is -1. */
+    record LogEnd(long sequence, long segmentId, long length) {}
 
-    /** A segment and its length when the snapshot was opened. */
+    /** A segment and its length in the snapshot. */
     record Extent(Segment segment, long length) {}
-
-    private SnapshotPoint(
-            long sequence, boolean partlyPublished, long time, List<Extent> extents, @Nullable Overlay overlay) {
-        this.sequence = sequence;
-        this.partlyPublished = partlyPublished;
-        this.time = time;
-        this.extents = List.copyOf(extents);
-        this.overlay = overlay;
-        // Disable the map's cached iterator, which threads must not share.
-        this.byHandle = new Int2ObjectHashMap<>(2 * extents.size() + 8, Hashing.DEFAULT_LOAD_FACTOR, false);
-        extents.forEach(extent -> byHandle.put(extent.segment.handle(), extent));
-    }
-
-    /**
-     * Captures the current state. Must be called while nothing is being published.
-     *
-     * @param published the highest published sequence
-     * @param now the clock time, in epoch milliseconds
-     * @param listed the segments that make up the store
-     * @param overlay the overlay left permanently in place if the store stopped in the middle of a batch, or null
-     */
-    static SnapshotPoint now(long published, long now, List<Segment> listed, @Nullable Overlay overlay) {
-        List<Extent> extents = new ArrayList<>(listed.size());
-        long sequence = published;
-        for (Segment segment : listed) {
-            long length = segment.length();
-            // An empty segment may be dropped along with its file.
-            if (length > SegmentHeader.LENGTH) {
-                extents.add(new Extent(segment, length));
-                // If the store has stopped, appended records may be only partly published. Include whatever is visible.
-                sequence = Math.max(sequence, segment.maxSequence());
-            }
-        }
-        return new SnapshotPoint(sequence, sequence > published, now, extents, overlay);
-    }
 
     /** An upper bound on the sequences in the snapshot. */
     long sequence() {
-        return sequence;
-    }
-
-    /**
-     * Whether the store had stopped with records appended but never published. If so, a key's latest record may not be
-     * the visible one.
-     */
-    boolean partlyPublished() {
-        return partlyPublished;
-    }
-
-    /** The clock time, in epoch milliseconds. */
-    long time() {
-        return time;
+        return end.sequence;
     }
 
     boolean hasExpired(long expiry) {
         return expiry != RecordFormat.NO_EXPIRY && expiry <= time;
     }
 
-    /** The segments of the {@link #extents}. */
+    /** Returns the length of a segment in the snapshot, or 0 if it had no records or did not exist at this point. */
+    long length(int handle) {
+        SegmentSet.Member member = set.get(handle);
+        if (member == null || (member.growing() && member.segment().id() > end.segmentId)) {
+            return 0;
+        }
+        long length = member.segment().id() == end.segmentId
+                ? end.length
+                : member.segment().length();
+        return length > SegmentHeader.LENGTH ? length : 0; // an empty segment may be dropped along with its file
+    }
+
+    /** Whether the segment is part of the snapshot. */
+    boolean covers(int handle) {
+        return length(handle) > 0;
+    }
+
+    /** Returns a segment of the snapshot. */
+    Segment segment(int handle) {
+        SegmentSet.Member member = set.get(handle);
+        if (member == null) {
+            throw new IllegalStateException("segment " + Integer.toUnsignedString(handle) + " is not in the snapshot");
+        }
+        return member.segment();
+    }
+
+    /** Returns a new list of the segments of the snapshot, ordered by id. */
     List<Segment> segments() {
-        List<Segment> segments = new ArrayList<>(extents.size());
-        extents.forEach(extent -> segments.add(extent.segment));
+        List<Segment> segments = new ArrayList<>(set.listed());
+        segments.removeIf(segment -> !covers(segment.handle()));
         return segments;
     }
 
-    /** The permanent overlay of a stopped store, or null. */
-    @Nullable
-    Overlay overlay() {
-        return overlay;
-    }
-
-    /** The non-empty segments, ordered by id. */
     List<Extent> extents() {
-        return extents;
-    }
-
-    /** Returns the extent of a segment, or null if it was empty or did not exist at this point. */
-    @Nullable
-    Extent extent(int handle) {
-        return byHandle.get(handle);
-    }
-
-    /** Whether the segment existed and was non-empty at this point. */
-    boolean covers(Segment segment) {
-        return byHandle.containsKey(segment.handle());
+        return segments().stream()
+                .map(segment -> new Extent(segment, length(segment.handle())))
+                .toList();
     }
 }

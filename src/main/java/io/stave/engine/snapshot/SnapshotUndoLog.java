@@ -3,19 +3,19 @@ package io.stave.engine.snapshot;
 import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.keydir.TableMemory;
-import io.stave.engine.lock.Mutex;
 import java.nio.ByteBuffer;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps each key that has changed since a snapshot was opened to the record that was live at that time. It uses the same
- * off-heap table as the keydir, with a memory limit.
+ * Maps keys that have changed to the records that were live before; see {@link UndoChain}. The first few entries are in
+ * an array. The rest use the same off-heap table as the keydir, which costs as much to create as a short scan.
  *
  * <p>An entry identifies the record by segment and offset. If a merge has copied the record into a segment newer than
  * the snapshot, those two fields hold its 63-bit sequence instead.
  *
- * <p>Thread-safe. Lookups must run inside the reader epoch, because tables are retired when they grow.
+ * <p>One thread at a time may change it. Lookups take no lock, but must run inside the reader epoch, because tables are
+ * retired when they grow.
  */
 final class SnapshotUndoLog {
 
@@ -33,6 +33,13 @@ final class SnapshotUndoLog {
     /** The maximum growth of such tables between two checks: N tables by 64 slots each. */
     private static final int MARGIN = CHECK_EVERY * 2048;
 
+    private static final int MAX_FIRST_ENTRIES = 16;
+
+    /**
+     * An entry in {@link #first}: the fingerprint's high part; its low part and the segment; the rest of the location.
+     */
+    private static final int WORDS = 3;
+
     /** Thrown if another entry would exceed the memory limit. */
     static final class LimitException extends RuntimeException {
         private static final long serialVersionUID = 1L;
@@ -44,16 +51,14 @@ final class SnapshotUndoLog {
 
     private final TableMemory memory;
     private final long limit;
-    private final AtomicLong allocated = new AtomicLong();
-    private final AtomicLong noted = new AtomicLong();
+    private final Location previous = new Location();
+    private long allocated;
+    private long noted;
 
-    /** Created with the first entry, since that costs as much as a short scan. Written under the mutex. */
+    /** Replaced for each new entry. */
+    private volatile long[] first = {};
+
     private volatile @Nullable CompactKeydir table;
-
-    private final Mutex mutex = new Mutex();
-
-    // Guarded by the mutex.
-    private boolean closed;
 
     SnapshotUndoLog(TableMemory memory, long limit) {
         this.memory = memory;
@@ -74,33 +79,73 @@ final class SnapshotUndoLog {
         note(high, low, (int) (sequence >>> 31), (int) sequence & Integer.MAX_VALUE, 0, BY_SEQUENCE);
     }
 
+    /** Records an entry of another log. */
+    void record(long high, int low, Location entry) {
+        note(high, low, entry.segment, entry.offset, entry.length, entry.flags);
+    }
+
     private void note(long high, int low, int segment, int offset, int length, int form) {
-        if (noted.getAndIncrement() % CHECK_EVERY == 0 && bytes() + MARGIN > limit) {
+        int known = indexOf(first, high, low);
+        if (known >= 0 || first.length < WORDS * MAX_FIRST_ENTRIES) {
+            int at = known >= 0 ? known : first.length;
+            long[] entries = Arrays.copyOf(first, Math.max(first.length, at + WORDS));
+            entries[at] = high;
+            entries[at + 1] = (long) low << Integer.SIZE | Integer.toUnsignedLong(segment);
+            entries[at + 2] = Location.pack(offset, length, form);
+            first = entries;
+            return;
+        }
+        if (noted++ % CHECK_EVERY == 0 && bytes() + MARGIN > limit) {
             throw new LimitException();
         }
         CompactKeydir entries = table;
-        (entries == null ? createTable() : entries).put(high, low, segment, offset, length, form, new Location());
+        if (entries == null) {
+            entries = new CompactKeydir(new Limited());
+            table = entries;
+        }
+        entries.put(high, low, segment, offset, length, form, previous);
     }
 
-    private CompactKeydir createTable() {
-        mutex.lock();
-        try {
-            if (closed) {
-                throw new IllegalStateException("the undo log is closed");
+    private static int indexOf(long[] entries, long high, int low) {
+        for (int at = 0; at < entries.length; at += WORDS) {
+            if (entries[at] == high && (int) (entries[at + 1] >> Integer.SIZE) == low) {
+                return at;
             }
-            if (table == null) {
-                table = new CompactKeydir(new Limited());
-            }
-            return table;
-        } finally {
-            mutex.unlock();
+        }
+        return -1;
+    }
+
+    /**
+     * Looks up the entry of a key.
+     *
+     * @throws IllegalStateException if the log is closed and its table has been retired
+     */
+    boolean find(long high, int low, Location out) {
+        long[] few = first;
+        int at = indexOf(few, high, low);
+        if (at >= 0) {
+            out.set((int) few[at + 1], few[at + 2]);
+            return true;
+        }
+        CompactKeydir entries = table;
+        return entries != null && entries.find(high, low, out);
+    }
+
+    void forEach(CompactKeydir.EntryVisitor visitor) {
+        long[] few = first;
+        Location entry = new Location();
+        for (int at = 0; at < few.length; at += WORDS) {
+            entry.set((int) few[at + 1], few[at + 2]);
+            visitor.visit(few[at], (int) (few[at + 1] >> Integer.SIZE), entry);
+        }
+        CompactKeydir entries = table;
+        if (entries != null) {
+            entries.forEachEntry(visitor);
         }
     }
 
-    /** Looks up the entry of a key. */
-    boolean find(long high, int low, Location out) {
-        CompactKeydir entries = table;
-        return entries != null && entries.find(high, low, out);
+    boolean isEmpty() {
+        return first.length == 0;
     }
 
     /** Whether an entry identifies this record. */
@@ -120,13 +165,13 @@ final class SnapshotUndoLog {
     /** The number of keys that have changed. */
     long count() {
         CompactKeydir entries = table;
-        return entries == null ? 0 : entries.count();
+        return first.length / WORDS + (entries == null ? 0 : entries.count());
     }
 
     /** The memory in use, in bytes. */
     long bytes() {
         CompactKeydir entries = table;
-        return entries == null ? 0 : entries.bytes();
+        return (long) Long.BYTES * first.length + (entries == null ? 0 : entries.bytes());
     }
 
     long limit() {
@@ -135,14 +180,9 @@ final class SnapshotUndoLog {
 
     /** Retires the memory; later calls may throw. */
     void close() {
-        mutex.lock();
-        try {
-            closed = true;
-            if (table != null) {
-                table.close();
-            }
-        } finally {
-            mutex.unlock();
+        CompactKeydir entries = table;
+        if (entries != null) {
+            entries.close();
         }
     }
 
@@ -150,21 +190,17 @@ final class SnapshotUndoLog {
     private final class Limited implements TableMemory {
         @Override
         public ByteBuffer allocate(int bytes) {
-            if (allocated.addAndGet(bytes) > limit) {
-                allocated.addAndGet(-bytes);
+            if (allocated + bytes > limit) {
                 throw new LimitException();
             }
-            try {
-                return memory.allocate(bytes);
-            } catch (Throwable e) {
-                allocated.addAndGet(-bytes);
-                throw e;
-            }
+            ByteBuffer table = memory.allocate(bytes);
+            allocated += bytes;
+            return table;
         }
 
         @Override
         public void retire(ByteBuffer table) {
-            allocated.addAndGet(-table.capacity());
+            allocated -= table.capacity();
             memory.retire(table);
         }
     }

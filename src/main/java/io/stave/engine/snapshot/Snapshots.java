@@ -1,10 +1,10 @@
 package io.stave.engine.snapshot;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.CorruptionException;
 import io.stave.Snapshot;
 import io.stave.Stats;
 import io.stave.StoreClosedException;
-import io.stave.StoreFailedException;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeydirMemory;
@@ -17,8 +17,8 @@ import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.range.LiveKeys;
 import io.stave.engine.range.SegmentFile;
-import io.stave.engine.range.SortedKeys;
 import io.stave.engine.read.BlobFiles;
 import io.stave.engine.read.ReadContext;
 import io.stave.engine.read.ReadPath;
@@ -26,27 +26,20 @@ import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.Segment;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashMap;
-import java.util.IdentityHashMap;
+import io.stave.engine.snapshot.SnapshotPoint.LogEnd;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The registry of open snapshots. Opens them, feeds their undo logs, and keeps the files of replaced segments for as
- * long as a snapshot or {@link FilePin} needs them.
+ * The registry of open snapshots. Opens them, feeds their {@link UndoChain}, and keeps the files of replaced segments
+ * for as long as a snapshot or {@link FilePin} needs them.
  *
- * <p><b>Consistency.</b> The write leader captures a snapshot's point in time between groups, so no write straddles it.
- * Two other operations are serialized with the capture by the mutex: {@link #removing} an expired key, which cursors
- * could otherwise disagree about, and the {@link #release} of a file. Repointing by a merge needs no lock: the listed
- * segments are either its inputs or its outputs, and readers recognize a copy by its sequence.
- *
- * <p><b>Locking.</b> The list of open snapshots is copy-on-write and is read without the mutex, which guards the rest.
+ * <p><b>Consistency.</b> The write leader holds the <em>publication lock</em> while it makes a group visible, after the
+ * group's fsync. A snapshot is captured under that lock, so no write straddles it, and it waits for no I/O of a writer.
+ * The lock also covers {@link #removing} an expired key, which cursors could otherwise disagree about. Repointing by a merge needs no lock: the listed segments are either its inputs or its
+ * outputs, and readers recognize a copy by its sequence.
  */
 public final class Snapshots {
 
@@ -63,33 +56,54 @@ public final class Snapshots {
     private final StoreLog logger;
     private final BlobFiles blobs;
 
+    private final UndoChain undo;
+    private final OpenTraces traces = new OpenTraces();
+
+    /** Written under the lock. */
     private volatile long published;
-    private volatile List<OpenSnapshot> open = List.of();
 
-    // Leader only.
-    private final Location leaderLocation = new Location();
+    // Written under the lock, so that statistics need not wait for it.
+    private volatile int openCount;
+    private volatile long oldestOpenedNanos;
 
-    private final Mutex mutex = new Mutex();
+    private final Mutex lock;
 
-    // Guarded by the mutex.
-    private final Map<Long, Pin> pins = new HashMap<>();
-    private final List<BlobPin> blobPins = new ArrayList<>();
-    private final List<FilePin> filePins = new ArrayList<>();
+    /** Taken after {@link #lock}. Merges and statistics need only this one. */
+    private final Mutex filesLock = new Mutex();
+
+    @GuardedBy("filesLock")
+    private final PinnedFiles files = new PinnedFiles();
+
+    @GuardedBy("lock")
+    private final Location present = new Location();
+
+    @GuardedBy("lock")
+    private SegmentSet listed = new SegmentSet(List.of());
+
+    // The end of the last group whose publication has begun.
+    @GuardedBy("lock")
+    private long endSequence;
+
+    @GuardedBy("lock")
+    private long endSegmentId = -1;
+
+    @GuardedBy("lock")
+    private long endLength;
+
+    @GuardedBy("lock")
     private boolean closed;
-
-    /** A segment that only snapshots still need, and the action that deletes its files. */
-    private record Pin(Segment segment, Runnable delete) {}
-
-    /** An unreferenced blob: the snapshots and pins that still hold it, its length, and the action that deletes it. */
-    private record BlobPin(Set<Object> keepers, long bytes, Runnable delete) {}
 
     /**
      * Creates an empty registry.
      *
+     * @param lock the publication lock
      * @param limit the memory limit per snapshot, in bytes
      * @param published the highest sequence found by recovery
      */
-    public Snapshots(ReadContext store, ReadPath reads, Reclaimer reclaimer, long limit, long published) {
+    public Snapshots(ReadContext store, ReadPath reads, Reclaimer reclaimer, Mutex lock, long limit, long published) {
+        this.lock = lock;
+        this.undo = new UndoChain(lock, store.segments(), reads);
+        this.endSequence = published;
         this.directory = store.directory();
         this.segments = store.segments();
         this.keydir = store.keydir();
@@ -117,23 +131,12 @@ public final class Snapshots {
     // ---- opening
 
     /** Opens a snapshot of the current state, even if the store has stopped accepting writes. */
-    public Snapshot open(Barrier barrier, SortedKeys storeKeys) {
-        SnapshotUndoLog undoLog = new SnapshotUndoLog(new KeydirMemory(directory, reclaimer::retire), limit);
-        AtomicReference<@Nullable OpenSnapshot> taken = new AtomicReference<>();
-        Runnable capture = () -> taken.set(capture(undoLog, storeKeys));
+    public Snapshot open(LiveKeys storeKeys) {
+        Throwable trace = traces.capture();
+        OpenSnapshot snapshot =
+                capture(new SnapshotUndoLog(new KeydirMemory(directory, reclaimer::retire), limit), storeKeys);
         try {
-            barrier.atBarrier(capture);
-        } catch (StoreFailedException e) {
-            if (taken.get() == null) {
-                barrier.atRest(capture);
-            }
-        }
-        OpenSnapshot snapshot = taken.get();
-        if (snapshot == null) {
-            throw new StoreClosedException();
-        }
-        try {
-            return new SnapshotHandle(this, snapshot);
+            return new SnapshotHandle(this, snapshot, trace);
         } catch (Throwable e) {
             // Without a handle, for example after running out of memory, the snapshot would never be closed.
             snapshot.end(StoreClosedException::new);
@@ -141,27 +144,69 @@ public final class Snapshots {
         }
     }
 
-    private @Nullable OpenSnapshot capture(SnapshotUndoLog undoLog, SortedKeys storeKeys) {
-        mutex.lock();
+    private OpenSnapshot capture(SnapshotUndoLog undoLog, LiveKeys storeKeys) {
+        lock.lock();
         try {
             if (closed) {
-                return null;
+                throw new StoreClosedException();
             }
-            List<Segment> listed = segments.list();
-            SnapshotPoint point = SnapshotPoint.now(published, clock.now(), listed, reads.overlay());
-            OpenSnapshot snapshot = new OpenSnapshot(this, point, undoLog, storeKeys);
-            List<OpenSnapshot> more = new ArrayList<>(open);
-            more.add(snapshot);
-            open = List.copyOf(more);
+            OpenSnapshot snapshot = pinPoint(undoLog, storeKeys);
+            try {
+                undo.add(snapshot);
+            } catch (OutOfMemoryError e) {
+                ended(snapshot);
+                throw e;
+            }
+            recount();
             return snapshot;
         } finally {
-            mutex.unlock();
+            lock.unlock();
         }
+    }
+
+    /** Lists the segments and pins them in one step, so that none is released in between. */
+    @GuardedBy("lock")
+    private OpenSnapshot pinPoint(SnapshotUndoLog undoLog, LiveKeys storeKeys) {
+        filesLock.lock();
+        try {
+            List<Segment> current = segments.list();
+            if (!listed.isOf(current)) {
+                listed = new SegmentSet(current);
+            }
+            LogEnd end = new LogEnd(endSequence, endSegmentId, endLength);
+            SnapshotPoint point = new SnapshotPoint(end, clock.now(), listed, endSequence > published, reads.overlay());
+            OpenSnapshot snapshot = new OpenSnapshot(this, files.nextSerial(), point, undoLog, storeKeys);
+            files.add(snapshot);
+            return snapshot;
+        } finally {
+            filesLock.unlock();
+        }
+    }
+
+    private void recount() {
+        List<OpenSnapshot> open = undo.open();
+        if (!open.isEmpty()) {
+            oldestOpenedNanos = open.get(0).openedNanos();
+        }
+        openCount = open.size();
+    }
+
+    /** The publication lock. */
+    public Mutex lock() {
+        return lock;
+    }
+
+    UndoChain undo() {
+        return undo;
+    }
+
+    OpenTraces traces() {
+        return traces;
     }
 
     /** Creates the visibility check for one cursor of this snapshot. */
     VisibilityCheck visibility(OpenSnapshot snapshot) {
-        return new VisibilityCheck(snapshot, keydir, segments, hash, epoch);
+        return new VisibilityCheck(snapshot, undo, keydir, segments, hash, epoch);
     }
 
     ReadPath reads() {
@@ -192,27 +237,27 @@ public final class Snapshots {
         return published;
     }
 
-    /** Records that all writes up to {@code sequence} are published. Leader only. */
-    public void published(long sequence) {
-        published = sequence;
+    /** Called under the lock before a group becomes visible. It is the last in {@code segment}. */
+    @SuppressWarnings("GuardedBy") // the caller holds the same lock through its own field
+    public void publishing(long lastSequence, Segment segment) {
+        assert lock.isHeldByCurrentThread();
+        endSequence = lastSequence;
+        endSegmentId = segment.id();
+        endLength = segment.length();
     }
 
-    /** Called before a key is overwritten or deleted. Leader only. */
+    /** Called under the lock once the whole group is visible. */
+    public void published(long lastSequence) {
+        assert lock.isHeldByCurrentThread();
+        published = lastSequence;
+    }
+
+    /** Called under the lock before a key is overwritten or deleted. */
+    @SuppressWarnings("GuardedBy") // as above
     public void changing(long high, int low, Key key) {
-        List<OpenSnapshot> concerned = open;
-        if (concerned.isEmpty()) {
-            return;
-        }
-        Location present = leaderLocation;
-        int slot = epoch.enter();
-        try {
-            if (keydir.find(high, low, key, present)) {
-                for (OpenSnapshot snapshot : concerned) {
-                    snapshot.remember(high, low, present, segments);
-                }
-            }
-        } finally {
-            epoch.exit(slot);
+        assert lock.isHeldByCurrentThread();
+        if (anyOpen()) {
+            remember(high, low, key, null);
         }
     }
 
@@ -221,27 +266,27 @@ public final class Snapshots {
      * Thread-safe.
      */
     public boolean removing(long high, int low, Key key, Location at, BooleanSupplier removal) {
-        mutex.lock();
+        lock.lock();
         try {
-            if (!open.isEmpty()) {
-                Location present = new Location();
-                int slot = epoch.enter();
-                try {
-                    // The undo entry is correct even if the removal loses a race.
-                    if (keydir.find(high, low, key, present)
-                            && present.segment == at.segment
-                            && present.offset == at.offset) {
-                        for (OpenSnapshot snapshot : open) {
-                            snapshot.remember(high, low, present, segments);
-                        }
-                    }
-                } finally {
-                    epoch.exit(slot);
-                }
+            if (anyOpen()) {
+                remember(high, low, key, at); // the entry is correct even if the removal loses a race with a merge
             }
             return removal.getAsBoolean();
         } finally {
-            mutex.unlock();
+            lock.unlock();
+        }
+    }
+
+    @GuardedBy("lock")
+    private void remember(long high, int low, Key key, @Nullable Location onlyAt) {
+        int slot = epoch.enter();
+        try {
+            if (keydir.find(high, low, key, present)
+                    && (onlyAt == null || (present.segment == onlyAt.segment && present.offset == onlyAt.offset))) {
+                undo.remember(high, low, present);
+            }
+        } finally {
+            epoch.exit(slot);
         }
     }
 
@@ -249,16 +294,9 @@ public final class Snapshots {
 
     /** Deletes the files of a segment that is unreachable for store reads, as soon as no snapshot needs them. */
     public void release(Segment segment, Runnable delete) {
-        mutex.lock();
-        try {
-            if (isPinned(segment)) {
-                pins.put(segment.id(), new Pin(segment, delete));
-                return;
-            }
-        } finally {
-            mutex.unlock();
+        if (!withFiles(pinned -> pinned.retain(segment, delete))) {
+            delete.run();
         }
-        delete.run();
     }
 
     /**
@@ -266,90 +304,59 @@ public final class Snapshots {
      * open it, and for all current snapshots and pins, which may refer to it.
      */
     public void releaseBlob(long bytes, Runnable delete) {
-        mutex.lock();
-        try {
-            Set<Object> keepers = Collections.newSetFromMap(new IdentityHashMap<>());
-            keepers.addAll(open);
-            keepers.addAll(filePins);
-            if (!keepers.isEmpty()) {
-                blobPins.add(new BlobPin(keepers, bytes, delete));
-                return;
-            }
-        } finally {
-            mutex.unlock();
+        if (!withFiles(pinned -> pinned.retainBlob(bytes, delete))) {
+            reclaimer.retire(delete);
         }
-        reclaimer.retire(delete);
     }
 
-    private boolean isPinned(Segment segment) {
-        return open.stream().anyMatch(snapshot -> snapshot.point().covers(segment))
-                || filePins.stream().anyMatch(pin -> pin.covers(segment));
+    private <T> T withFiles(Function<PinnedFiles, T> action) {
+        filesLock.lock();
+        try {
+            return action.apply(files);
+        } finally {
+            filesLock.unlock();
+        }
     }
 
     /** Pins the files of the current segments, or returns null if the store is closed. Must be called at a barrier. */
     public @Nullable FilePin pin() {
-        mutex.lock();
+        lock.lock();
         try {
-            if (closed) {
-                return null;
-            }
-            List<Segment> withRecords = segments.list().stream()
-                    .filter(segment -> segment.length() > SegmentHeader.LENGTH)
-                    .toList();
-            FilePin pin = new FilePin(this, withRecords, published);
-            filePins.add(pin);
-            return pin;
+            return closed ? null : withFiles(this::pinSegments);
         } finally {
-            mutex.unlock();
+            lock.unlock();
         }
     }
 
-    /** Called when a snapshot has ended. Files that only it needed are deleted in the background. */
-    void ended(OpenSnapshot snapshot) {
-        mutex.lock();
-        try {
-            List<OpenSnapshot> fewer = new ArrayList<>(open);
-            fewer.remove(snapshot);
-            open = List.copyOf(fewer);
-        } finally {
-            mutex.unlock();
-        }
-        unpin(snapshot);
+    private FilePin pinSegments(PinnedFiles pinned) {
+        List<Segment> withRecords = segments.list().stream()
+                .filter(segment -> segment.length() > SegmentHeader.LENGTH)
+                .toList();
+        FilePin pin = new FilePin(this, withRecords, published, pinned.nextSerial());
+        pinned.add(pin);
+        return pin;
     }
 
-    /** Called when a pin is closed, with the same effect. */
-    void ended(FilePin pin) {
-        mutex.lock();
-        try {
-            filePins.remove(pin);
-        } finally {
-            mutex.unlock();
-        }
-        unpin(pin);
+    /** Called under the lock when a snapshot ends. */
+    void remove(OpenSnapshot snapshot) {
+        undo.remove(snapshot);
+        recount();
     }
 
-    private void unpin(Object keeper) {
-        List<Runnable> deletes = new ArrayList<>();
-        mutex.lock();
-        try {
-            pins.values().removeIf(pin -> !isPinned(pin.segment) && deletes.add(pin.delete));
-            blobPins.forEach(pin -> pin.keepers.remove(keeper));
-            blobPins.removeIf(pin -> pin.keepers.isEmpty() && deletes.add(pin.delete));
-        } finally {
-            mutex.unlock();
-        }
-        deletes.forEach(reclaimer::retire);
+    /** Called when a snapshot has ended or a pin is closed. Files that only it needed are deleted in the background. */
+    void ended(PinnedFiles.Holder holder) {
+        withFiles(pinned -> pinned.remove(holder)).forEach(reclaimer::retire);
     }
 
     /** Ends all snapshots and rejects new ones. */
     public void close() {
         List<OpenSnapshot> left;
-        mutex.lock();
+        lock.lock();
         try {
             closed = true;
-            left = open;
+            left = List.copyOf(undo.open());
         } finally {
-            mutex.unlock();
+            lock.unlock();
         }
         left.forEach(snapshot -> snapshot.end(StoreClosedException::new));
     }
@@ -357,51 +364,29 @@ public final class Snapshots {
     // ---- statistics
 
     public Stats.Snapshots stats() {
-        List<OpenSnapshot> now = open;
-        long nanos = System.nanoTime();
-        return new Stats.Snapshots(
-                now.size(),
-                now.stream()
-                        .mapToLong(snapshot -> nanos - snapshot.openedNanos())
-                        .max()
-                        .orElse(0),
-                now.stream().mapToLong(snapshot -> snapshot.undoLog().bytes()).sum());
+        int count = openCount;
+        long oldest = oldestOpenedNanos;
+        return count == 0
+                ? new Stats.Snapshots(0, 0, 0)
+                : new Stats.Snapshots(count, System.nanoTime() - oldest, undo.bytes(null));
     }
 
     public boolean anyOpen() {
-        return !open.isEmpty();
+        return openCount > 0;
     }
 
     /** The total length of the segments kept only for snapshots and pins. */
     public long pinnedBytes() {
-        mutex.lock();
-        try {
-            return pins.values().stream().mapToLong(pin -> pin.segment.length()).sum();
-        } finally {
-            mutex.unlock();
-        }
+        return withFiles(pinned -> pinned.segmentBytes(segment -> true));
     }
 
     /** The total length of the blobs kept only for snapshots and pins. */
     public long pinnedBlobBytes() {
-        mutex.lock();
-        try {
-            return blobPins.stream().mapToLong(BlobPin::bytes).sum();
-        } finally {
-            mutex.unlock();
-        }
+        return withFiles(PinnedFiles::blobBytes);
     }
 
     /** The total length of the replaced segments that this snapshot holds, possibly along with others. */
-    public long pinnedBytes(OpenSnapshot snapshot) {
-        mutex.lock();
-        try {
-            return pins.values().stream()
-                    .filter(pin -> snapshot.point().covers(pin.segment))
-                    .mapToLong(pin -> pin.segment.length())
-                    .sum();
-        } finally {
-            mutex.unlock();
-        }
+    long pinnedBytes(OpenSnapshot snapshot) {
+        return withFiles(pinned -> pinned.segmentBytes(snapshot::covers));
     }
 }

@@ -36,6 +36,7 @@ final class VisibilityCheck {
     }
 
     private final OpenSnapshot snapshot;
+    private final UndoChain undo;
     private final KeyDirectory keydir;
     private final LiveSegments segments;
     private final KeyHash hash;
@@ -47,8 +48,14 @@ final class VisibilityCheck {
     private final Location undone = new Location();
 
     VisibilityCheck(
-            OpenSnapshot snapshot, KeyDirectory keydir, LiveSegments segments, KeyHash hash, ReaderEpoch epoch) {
+            OpenSnapshot snapshot,
+            UndoChain undo,
+            KeyDirectory keydir,
+            LiveSegments segments,
+            KeyHash hash,
+            ReaderEpoch epoch) {
         this.snapshot = snapshot;
+        this.undo = undo;
         this.keydir = keydir;
         this.segments = segments;
         this.hash = hash;
@@ -96,14 +103,15 @@ final class VisibilityCheck {
 
     private Found find(KeyBytes key) {
         boolean there = findCurrent(key);
-        SnapshotPoint.Extent extent = there ? snapshot.point().extent(present.segment) : null;
-        if (extent != null && present.offset < extent.length()) {
+        long covered = there ? snapshot.point().length(present.segment) : 0;
+        if (there && present.offset < covered) {
             return Found.IN_SNAPSHOT;
         }
-        if (snapshot.undoLog().find(fingerprint.high, fingerprint.low, present)) {
+        Segment other = there && covered == 0 ? segment() : null;
+        if (undo.find(snapshot, fingerprint.high, fingerprint.low, undone)) {
+            present.set(undone.segment, Location.pack(undone.offset, undone.length, undone.flags));
             return SnapshotUndoLog.isLocation(present) ? Found.IN_SNAPSHOT : Found.BY_SEQUENCE;
         }
-        Segment other = there && extent == null ? segment() : null;
         return other != null && other.minSequence() <= snapshot.point().sequence()
                 ? Found.IN_OTHER_SEGMENT
                 : Found.NOWHERE;
@@ -125,10 +133,10 @@ final class VisibilityCheck {
         if (there && present.segment == segment && present.offset == offset) {
             return true;
         }
-        if (snapshot.undoLog().find(fingerprint.high, fingerprint.low, undone)) {
+        if (undo.find(snapshot, fingerprint.high, fingerprint.low, undone)) {
             return SnapshotUndoLog.identifies(undone, segment, offset, sequence);
         }
-        if (!there || snapshot.point().extent(present.segment) != null) {
+        if (!there || snapshot.point().covers(present.segment)) {
             return false;
         }
         Segment copy = segments.get(present.segment);

@@ -6,6 +6,7 @@ import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.engine.common.Counters;
 import io.stave.engine.disk.MergeController;
+import io.stave.engine.index.RangeIndex;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.merge.Merger;
 import io.stave.engine.segments.LiveBlobs;
@@ -24,6 +25,7 @@ public final class StatsReport {
     private static final Stats.Commits NO_COMMITS = new Stats.Commits(0, Distribution.NONE, Distribution.NONE);
     private static final Stats.Merges NO_MERGES = new Stats.Merges(0, false, 0, 0);
     private static final Stats.Snapshots NO_SNAPSHOTS = new Stats.Snapshots(0, 0, 0);
+    private static final Stats.RangeIndex NO_INDEX = new Stats.RangeIndex(0, 0);
     private static final Stats.BackPressure NO_PRESSURE = new Stats.BackPressure(0, 0);
 
     private final long opened = System.nanoTime();
@@ -44,6 +46,7 @@ public final class StatsReport {
             WriteQueue writeQueue,
             Merger merger,
             Snapshots snapshots,
+            RangeIndex index,
             MergeController controller) {
         return of(
                 keydir,
@@ -62,12 +65,14 @@ public final class StatsReport {
                         counters.mergeBytesRead.get(),
                         counters.mergeBytesWritten.get()),
                 snapshots.stats(),
+                new Stats.RangeIndex(index.bytes(), index.limit()),
                 new Stats.BackPressure(controller.lastWaitNanos(), controller.totalWaitNanos()));
     }
 
     /** Returns the statistics of a read-only store. */
     public Stats of(KeyDirectory keydir, LiveSegments segments, long version) {
-        return of(keydir, segments, 0, NO_BLOBS, version, 0, NO_COMMITS, NO_MERGES, NO_SNAPSHOTS, NO_PRESSURE);
+        return of(
+                keydir, segments, 0, NO_BLOBS, version, 0, NO_COMMITS, NO_MERGES, NO_SNAPSHOTS, NO_INDEX, NO_PRESSURE);
     }
 
     private Stats of(
@@ -80,6 +85,7 @@ public final class StatsReport {
             Stats.Commits commits,
             Stats.Merges merges,
             Stats.Snapshots snapshots,
+            Stats.RangeIndex index,
             Stats.BackPressure backPressure) {
         List<SegmentStats> list = segments.list().stream().map(Segment::stats).toList();
         return new Stats(
@@ -102,7 +108,8 @@ public final class StatsReport {
                 snapshots,
                 backPressure,
                 list,
-                recovery.get());
+                recovery.get(),
+                index);
     }
 
     private static Stats.Space space(LiveSegments segments, List<SegmentStats> list, long pinnedBySnapshots) {

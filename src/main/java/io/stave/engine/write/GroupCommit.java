@@ -12,6 +12,7 @@ import io.stave.engine.disk.MergeController;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.lock.Leadership;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.log.PeriodicSync;
@@ -45,6 +46,7 @@ public final class GroupCommit {
     private final Consumer<BlobReference> blobRemoval;
 
     private final Leadership leadership;
+    private final Mutex publication;
 
     // Leader only.
     private final Location present = new Location();
@@ -69,6 +71,7 @@ public final class GroupCommit {
             LongConsumer garbage,
             Consumer<BlobReference> blobRemoval) {
         this.log = log;
+        this.publication = keydirUpdater.publicationLock();
         this.leadership = store.leadership();
         this.manifestEditor = store.manifestEditor();
         this.keydirUpdater = keydirUpdater;
@@ -165,14 +168,25 @@ public final class GroupCommit {
      * memory partway, the store stops and the overlay stays in place, so readers still see the whole batch.
      */
     private void publish(GroupRecords group, Segment segment) {
-        if (group.hasBatch()) {
-            reads.overlay(group.changes(segment.handle()));
-            publishEach(group, segment);
-            reads.overlay(null);
-        } else {
-            publishEach(group, segment);
+        publication.lock();
+        boolean complete = false;
+        try {
+            keydirUpdater.publishing(group, segment);
+            if (group.hasBatch()) {
+                reads.overlay(group.changes(segment.handle()));
+                publishEach(group, segment);
+                reads.overlay(null);
+            } else {
+                publishEach(group, segment);
+            }
+            keydirUpdater.published(group);
+            complete = true;
+        } finally {
+            if (!complete) {
+                keydirUpdater.abandoned();
+            }
+            publication.unlock();
         }
-        keydirUpdater.published(group.lastSequence());
     }
 
     private void publishEach(GroupRecords group, Segment segment) {

@@ -2,9 +2,14 @@ package io.stave.engine.write;
 
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.index.KeyChange;
+import io.stave.engine.index.RangeIndex;
+import io.stave.engine.index.SpaceSizes;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.lock.Mutex;
+import io.stave.engine.log.GroupRecords;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
@@ -15,11 +20,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes changes to the keydir. No other class modifies the keydir of an open store. It also maintains the segments'
- * live byte counts, and lets open snapshots record locations before they are overwritten.
+ * live byte counts, the {@link RangeIndex} and the {@link SpaceSizes}, and lets open snapshots record locations before
+ * they are overwritten.
  *
- * <p>Only the write leader calls {@link #put} and {@link #delete}, in sequence order (I2). Any thread may call
- * {@link #move} and {@link #expire}: they change a key only if it is still at the given location, so they never undo a
- * newer write.
+ * <p>Only the write leader calls {@link #put} and {@link #delete}, in sequence order (I2) and under the publication
+ * lock. Any thread may call {@link #move} and {@link #expire}: they change a key only if it is still at the given
+ * location, so they never undo a newer write.
  */
 public final class KeydirUpdater {
 
@@ -27,6 +33,9 @@ public final class KeydirUpdater {
     private final LiveSegments segments;
     private final LiveBlobs blobs;
     private final Snapshots snapshots;
+    private final Mutex lock;
+    private final RangeIndex index;
+    private final SpaceSizes sizes;
     private final IntConsumer superseded;
     private final LongAdder copies = new LongAdder();
 
@@ -42,12 +51,64 @@ public final class KeydirUpdater {
      *     segment
      */
     public KeydirUpdater(
-            KeyDirectory keydir, LiveSegments segments, LiveBlobs blobs, Snapshots snapshots, IntConsumer superseded) {
+            KeyDirectory keydir,
+            LiveSegments segments,
+            LiveBlobs blobs,
+            Snapshots snapshots,
+            RangeIndex index,
+            SpaceSizes sizes,
+            IntConsumer superseded) {
+        this.lock = snapshots.lock();
+        this.index = index;
+        this.sizes = sizes;
         this.keydir = keydir;
         this.segments = segments;
         this.blobs = blobs;
         this.snapshots = snapshots;
         this.superseded = superseded;
+    }
+
+    Mutex publicationLock() {
+        return lock;
+    }
+
+    /** Starts to publish a group, which is the last in {@code segment}. */
+    void publishing(GroupRecords group, Segment segment) {
+        snapshots.publishing(group.lastSequence(), segment);
+        if (index.beginGroup()) {
+            updateIndex(group, false);
+        }
+    }
+
+    /** Records that the whole group is visible. */
+    void published(GroupRecords group) {
+        if (index.isInGroup()) {
+            updateIndex(group, true);
+            index.endGroup();
+        }
+        snapshots.published(group.lastSequence());
+    }
+
+    /** Called if a group is only partly visible, which stops the store. */
+    void abandoned() {
+        index.close();
+        sizes.close();
+    }
+
+    /** The index gets a key before it is visible, and loses it only afterwards. */
+    private void updateIndex(GroupRecords group, boolean visible) {
+        try {
+            for (int i = 0; i < group.count(); i++) {
+                boolean tombstone = group.isTombstone(i);
+                boolean due = visible ? tombstone || group.expiry(i) != RecordFormat.NO_EXPIRY : !tombstone;
+                if (due && group.find(group.high(i), group.low(i)) == i) {
+                    index.apply(
+                            new KeyChange(group.copyKey(i), tombstone, group.expiry(i), group.sequence(i)), visible);
+                }
+            }
+        } catch (OutOfMemoryError e) {
+            index.clear();
+        }
     }
 
     /**
@@ -63,13 +124,16 @@ public final class KeydirUpdater {
             int length,
             long expiry,
             @Nullable BlobReference blob) {
+        assert lock.isHeldByCurrentThread();
         segment.addLive(length);
         int flags = Location.flags(expiry != RecordFormat.NO_EXPIRY, blob != null);
         snapshots.changing(high, low, key);
         if (blob != null) {
             blobs.add(segment.handle(), offset, blob, expiry);
         }
-        if (keydir.put(high, low, key, segment.handle(), offset, length, flags, previous)) {
+        boolean replaced = keydir.put(high, low, key, segment.handle(), offset, length, flags, previous);
+        sizes.put(high, low, key, replaced ? previous : null, expiry);
+        if (replaced) {
             if (previous.segment == segment.handle()) {
                 superseded.accept(previous.offset);
             }
@@ -82,9 +146,11 @@ public final class KeydirUpdater {
 
     /** Publishes a tombstone of {@code length} bytes in {@code segment}. */
     void delete(long high, int low, Key key, Segment segment, int length) {
+        assert lock.isHeldByCurrentThread();
         segment.addTombstone(length);
         snapshots.changing(high, low, key);
         if (keydir.remove(high, low, key, previous)) {
+            sizes.removed(high, low, key, previous);
             removePrevious(null);
         }
     }
@@ -108,11 +174,6 @@ public final class KeydirUpdater {
         return bytes;
     }
 
-    /** Records that a whole group, ending at {@code lastSequence}, has been published. */
-    void published(long lastSequence) {
-        snapshots.published(lastSequence);
-    }
-
     /**
      * Returns whether a segment has received its first expiring record since the last call, so that a sweep must be
      * scheduled. Leader only.
@@ -126,8 +187,16 @@ public final class KeydirUpdater {
     /** Removes an expired key if it is still at location {@code at}, and returns whether it did. Thread-safe. */
     public boolean expire(long high, int low, Key key, Location at) {
         Location removed = new Location();
-        boolean expired = snapshots.removing(
-                high, low, key, at, () -> keydir.removeIf(high, low, key, at.segment, at.offset, removed));
+        boolean expired = snapshots.removing(high, low, key, at, () -> {
+            boolean found = keydir.removeIf(high, low, key, at.segment, at.offset, removed);
+            if (found) {
+                sizes.removed(high, low, key, removed);
+            }
+            if (found && snapshots.anyOpen()) {
+                index.sweptDuringSnapshot();
+            }
+            return found;
+        });
         if (expired) {
             segments.expired(removed);
             if (refersToBlob(removed)) {

@@ -15,7 +15,6 @@ import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.log.WriteContext;
-import io.stave.engine.snapshot.Barrier;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Condition;
@@ -38,17 +37,17 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Locking.</b> The lock guards the annotated fields, the {@link GroupQueue} and its groups. It is held to
  * evaluate conditions and to copy records in or out ({@link PendingWrites}), never to append or fsync. It may cover a
- * query of the free space and a task of {@link #atRest}. Once a group is taken its records are immutable, so the leader
- * reads them without the lock while other threads evaluate conditions against them. Leader-only state in
- * {@link GroupCommit}, {@link ActiveLog} and {@link KeydirUpdater} needs no lock of its own: leadership changes hands
- * under this lock, so each leader sees its predecessor's writes.
+ * query of the free space. Once a group is taken its records are immutable, so the leader reads them without the lock
+ * while other threads evaluate conditions against them. Leader-only state in {@link GroupCommit}, {@link ActiveLog} and
+ * {@link KeydirUpdater} needs no lock of its own: leadership changes hands under this lock, so each leader sees its
+ * predecessor's writes.
  *
  * <p><b>Guarantees.</b> Groups are appended, synced and published one at a time, in sequence order (I1, I2). A writer
  * returns only when its group has finished. If a group fails, all queued groups fail too, because their conditions may
  * depend on its writes. If the leader fails unexpectedly, the store stops and every waiter receives the failure
  * ({@link #failAll}, I8).
  */
-public final class WriteQueue implements Barrier {
+public final class WriteQueue {
 
     /** The maximum number of groups that a leader commits after its own. */
     private static final int MAX_EXTRA_GROUPS = 16;
@@ -237,25 +236,12 @@ public final class WriteQueue implements Barrier {
         commit(WriteRequest.barrier(Durability.SYNC, task));
     }
 
-    @Override
+    /**
+     * Runs {@code task} on the leader between two groups, when every earlier write is published and none is in
+     * progress. Writers are blocked meanwhile, so it must be brief. Returns after it has run.
+     */
     public void atBarrier(Runnable task) {
         commit(WriteRequest.barrier(Durability.OS, task));
-    }
-
-    @Override
-    public void atRest(Runnable task) {
-        lock.lock();
-        try {
-            while (hasLeader) {
-                idle.awaitUninterruptibly();
-            }
-            if (closed) {
-                throw new StoreClosedException();
-            }
-            task.run();
-        } finally {
-            lock.unlock();
-        }
     }
 
     PendingWrites pending() {

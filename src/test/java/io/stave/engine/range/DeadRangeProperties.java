@@ -1,5 +1,7 @@
 package io.stave.engine.range;
 
+import io.stave.engine.common.EngineSettings;
+import io.stave.engine.support.TestIndex;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.stave.Batch;
@@ -46,7 +48,8 @@ class DeadRangeProperties {
 
     @Property(tries = 12, seed = "11", shrinking = ShrinkingMode.OFF)
     void skippingDeletedRangesNeverSkipsALiveKey(@ForAll long seed) {
-        new Scenario(seed).run();
+        new Scenario(seed, false).run();
+        new Scenario(seed, true).run();
     }
 
     private record Frozen(Snapshot snapshot, NavigableSet<Integer> keys) {}
@@ -58,7 +61,7 @@ class DeadRangeProperties {
         private final Stave store;
         private final ReadOnlyStave reader;
 
-        Scenario(long seed) {
+        Scenario(long seed, boolean indexed) {
             random = new Random(seed);
             SimulatedDirectory disk = new SimulatedDirectory();
             Options options = Options.defaults()
@@ -66,7 +69,7 @@ class DeadRangeProperties {
                     .durability(Durability.SYNC)
                     .mergePolicy(MergePolicy.manual())
                     .clock(clock);
-            store = Engine.open(disk, options, true);
+            store = Engine.open(disk, options, indexed ? EngineSettings.of(true) : TestIndex.none(true));
             reader = ReadOnlyEngine.open(new SimulatedProcess(disk), options, true);
         }
 

@@ -1,5 +1,6 @@
 package io.stave.engine.range;
 
+import io.stave.engine.support.TestIndex;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -87,7 +88,7 @@ class RangeCostTest {
                 .durability(Durability.OS)
                 .mergePolicy(MergePolicy.manual())
                 .clock(clock);
-        try (Stave store = Engine.open(disk, options, true)) {
+        try (Stave store = Engine.open(disk, options, TestIndex.none(true))) {
             fill(store, workload, dead);
             clock.advance(10);
             try (ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), options, true)) {

@@ -1,5 +1,7 @@
 package io.stave.engine.range;
 
+import io.stave.engine.support.TestIndex;
+import io.stave.engine.common.EngineSettings;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -48,7 +50,8 @@ class RangeProperties {
 
     @Property(tries = 10, seed = "7", shrinking = ShrinkingMode.OFF)
     void rangeScansMatchASortedMap(@ForAll long seed) throws IOException {
-        new Scenario(seed).run();
+        new Scenario(seed, TestIndex.none(true)).run();
+        new Scenario(seed, EngineSettings.of(true)).run();
     }
 
     private static final class Scenario {
@@ -56,12 +59,16 @@ class RangeProperties {
         private final TestClock clock = new TestClock(1000);
         private final TreeMap<byte[], Value> map = new TreeMap<>(Arrays::compareUnsigned);
         private SimulatedDirectory disk = new SimulatedDirectory();
-        private Stave store = Engine.open(disk, OPTIONS.clock(clock), true);
-        private Snapshot snapshot = store.snapshot();
-        private NavigableMap<byte[], Value> snapshotted = visible();
+        private final EngineSettings settings;
+        private Stave store;
+        private Snapshot snapshot;
+        private NavigableMap<byte[], Value> snapshotted;
 
-        Scenario(long seed) {
-            random = new Random(seed);
+        Scenario(long seed, EngineSettings settings) {
+            this.random = new Random(seed);
+            this.settings = settings;
+            store = Engine.open(disk, OPTIONS.clock(clock), settings);
+            openSnapshot();
         }
 
         void run() throws IOException {
@@ -121,7 +128,7 @@ class RangeProperties {
                     corrupt(name);
                 }
             }
-            store = Engine.open(disk, OPTIONS.clock(clock), true);
+            store = Engine.open(disk, OPTIONS.clock(clock), settings);
             openSnapshot();
         }
 

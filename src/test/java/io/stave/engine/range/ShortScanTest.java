@@ -1,5 +1,6 @@
 package io.stave.engine.range;
 
+import io.stave.engine.support.TestIndex;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -63,7 +64,7 @@ class ShortScanTest {
     @BeforeEach
     void fill() throws IOException {
         directory = new GateDirectory(RealDirectory.open(path));
-        store = Engine.open(directory, OPTIONS, true);
+        store = Engine.open(directory, OPTIONS, TestIndex.none(true));
         for (int i = 0; i < KEYS; i++) {
             store.put(key(i * 7919 % KEYS), new byte[20]);
         }

@@ -1,5 +1,6 @@
 package io.stave.engine.range;
 
+import io.stave.engine.support.TestIndex;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -72,7 +73,7 @@ class SortedViewTest {
     private void fill(boolean inline, int writes) throws IOException {
         directory = new GateDirectory(RealDirectory.open(path));
         directory.resident(false);
-        store = Engine.open(directory, OPTIONS, inline);
+        store = Engine.open(directory, OPTIONS, TestIndex.none(inline));
         write(writes);
     }
 

@@ -10,15 +10,19 @@ import io.stave.engine.common.Counters;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
+import io.stave.engine.common.IndexSettings;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.common.KeydirMemory;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.index.RangeIndex;
+import io.stave.engine.index.SpaceSizes;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.read.BlobFiles;
 import io.stave.engine.read.ReadContext;
 import io.stave.engine.read.ReadPath;
@@ -33,6 +37,7 @@ import io.stave.engine.support.LogFile;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests races for one keydir slot between a writer and a merge or sweep (I7). */
@@ -55,13 +60,28 @@ class KeydirUpdaterTest {
     private final BlobFiles files = new BlobFiles(directory, events, false);
     private final LiveBlobs blobs = new LiveBlobs();
     private final ReadContext store = new ReadContext(directory, hash, keydir, segments, epoch, clock, events, files);
+    private final Mutex lock = new Mutex();
     private final Snapshots snapshots = new Snapshots(
             store,
             new ReadPath(store, new Counters()),
             new Reclaimer(epoch, new BackgroundErrorHandler(), EngineSettings.INLINE),
+            lock,
             1 << 20,
             0);
-    private final KeydirUpdater keydirUpdater = new KeydirUpdater(keydir, segments, blobs, snapshots, offset -> {});
+    private final KeydirUpdater keydirUpdater = new KeydirUpdater(
+            keydir,
+            segments,
+            blobs,
+            snapshots,
+            new RangeIndex(lock, snapshots::published, IndexSettings.EAGER),
+            new SpaceSizes(
+                    lock, new ReadPath(store, new Counters()), clock, new KeydirMemory(directory, Runnable::run)),
+            offset -> {});
+
+    @BeforeEach
+    void publishAsTheLeaderWould() {
+        lock.lock();
+    }
 
     private Segment segment(long id) {
         return TestSegments.sealed(LogFile.STORE, id, directory.allocate(1), 10_000, 9);

@@ -151,7 +151,10 @@ final class NodeStats {
                         .max(Comparator.comparingInt(
                                         (RecoveryReport one) -> one.cuts().size())
                                 .thenComparing(RecoveryReport::duration))
-                        .orElseThrow());
+                        .orElseThrow(),
+                new Stats.RangeIndex(
+                        a.rangeIndex().bytes() + b.rangeIndex().bytes(),
+                        Math.max(a.rangeIndex().limit(), b.rangeIndex().limit())));
     }
 
     private static Stats.Space sum(Stats.Space a, Stats.Space b) {

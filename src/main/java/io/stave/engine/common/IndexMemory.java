@@ -1,0 +1,60 @@
+package io.stave.engine.common;
+
+import java.util.Comparator;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The heap that the range indexes of all stores share. Thread-safe. */
+public final class IndexMemory {
+
+    /** A sixteenth of the maximum heap, and at most 1 GiB. */
+    public static final IndexMemory OF_PROCESS =
+            new IndexMemory(Math.min(Runtime.getRuntime().maxMemory() / 16, 1L << 30));
+
+    /** The index of one store. */
+    public interface User {
+        long bytes();
+
+        /** Drops some leaves, or none if that would mean waiting. */
+        void evict();
+    }
+
+    private final long limit;
+    private final AtomicLong used = new AtomicLong();
+
+    /** The indexes that have leaves. */
+    private final Set<User> users = new CopyOnWriteArraySet<>();
+
+    public IndexMemory(long limit) {
+        this.limit = limit;
+    }
+
+    public long limit() {
+        return limit;
+    }
+
+    /** Accounts for a change in size, and returns whether the total is within the limit. */
+    public boolean add(long bytes) {
+        return used.addAndGet(bytes) <= limit;
+    }
+
+    /** Whether new leaves may be added. The rest is left for existing ones to grow. */
+    public boolean hasRoom() {
+        return used.get() < limit - limit / 16;
+    }
+
+    /** Evicts some leaves of the largest index, without waiting for its writers. Returns {@link #hasRoom}. */
+    public boolean evict() {
+        users.stream().max(Comparator.comparingLong(User::bytes)).ifPresent(User::evict);
+        return hasRoom();
+    }
+
+    public void register(User index) {
+        users.add(index);
+    }
+
+    public void unregister(User index) {
+        users.remove(index);
+    }
+}

@@ -1,0 +1,296 @@
+package io.stave.engine.index;
+
+import static io.stave.engine.format.segment.RecordFormat.NO_EXPIRY;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All keys of one interval, sorted, with their expiries. It has no locations, so merges do not affect it. The keys are
+ * packed into one array, without the prefix that the bounds share. Immutable.
+ */
+public final class Leaf {
+
+    /** A key and its expiry. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared or hashed
+    public record Item(byte[] key, long expiry) {}
+
+    /**
+     * Which readers a leaf is right for.
+     *
+     * @param changedAt from this sequence on, the leaf has exactly the keys of the store
+     * @param removedAt from this sequence on, it has at least those, with their expiries
+     * @param notBefore before this time, in epoch milliseconds, it lacks keys that were left out as expired
+     */
+    public record Validity(long changedAt, long removedAt, long notBefore) {
+
+        Validity and(Validity other) {
+            return new Validity(
+                    Math.max(changedAt, other.changedAt),
+                    Math.max(removedAt, other.removedAt),
+                    Math.max(notBefore, other.notBefore));
+        }
+
+        private Validity after(long sequence, boolean removal) {
+            return and(new Validity(sequence, removal ? sequence : 0, Long.MIN_VALUE));
+        }
+    }
+
+    /** This object, its validity, the headers of its arrays, and its entry in the index. */
+    private static final int OVERHEAD = 220;
+
+    /** A larger leaf is split, because each change copies it. */
+    private static final int MAX_BYTES = 4096;
+
+    private final byte[] from;
+    private final byte @Nullable [] to;
+    private final int prefix;
+    private final byte[] suffixes;
+
+    /** Where each key ends in {@link #suffixes}. */
+    private final int[] ends;
+
+    /** Null if no key expires. */
+    private final long @Nullable [] expiries;
+
+    private final Validity validity;
+
+    private Leaf(
+            byte[] from,
+            byte @Nullable [] to,
+            int prefix,
+            byte[] suffixes,
+            int[] ends,
+            long @Nullable [] expiries,
+            Validity validity) {
+        this.from = from;
+        this.to = to;
+        this.prefix = prefix;
+        this.suffixes = suffixes;
+        this.ends = ends;
+        this.expiries = expiries;
+        this.validity = validity;
+    }
+
+    /** Creates the leaf from {@code from}, inclusive, to {@code to}, exclusive or null. The items are sorted. */
+    public static Leaf of(byte[] from, byte @Nullable [] to, List<Item> items, Validity validity) {
+        int prefix = to == null ? 0 : Arrays.mismatch(from, to);
+        int[] ends = new int[items.size()];
+        long[] expiries = null;
+        int end = 0;
+        for (int i = 0; i < ends.length; i++) {
+            end += items.get(i).key.length - prefix;
+            ends[i] = end;
+            if (items.get(i).expiry != NO_EXPIRY) {
+                expiries = expiries == null ? new long[ends.length] : expiries;
+                expiries[i] = items.get(i).expiry;
+            }
+        }
+        byte[] suffixes = new byte[end];
+        for (int i = 0; i < ends.length; i++) {
+            byte[] key = items.get(i).key;
+            System.arraycopy(key, prefix, suffixes, ends[i] - (key.length - prefix), key.length - prefix);
+        }
+        return new Leaf(from, to, prefix, suffixes, ends, expiries, validity);
+    }
+
+    public byte[] from() {
+        return from;
+    }
+
+    public byte @Nullable [] to() {
+        return to;
+    }
+
+    public Validity validity() {
+        return validity;
+    }
+
+    public int count() {
+        return ends.length;
+    }
+
+    /** Returns a new array. */
+    public byte[] key(int i) {
+        int start = start(i);
+        byte[] key = new byte[prefix + ends[i] - start];
+        System.arraycopy(from, 0, key, 0, prefix);
+        System.arraycopy(suffixes, start, key, prefix, ends[i] - start);
+        return key;
+    }
+
+    public long expiry(int i) {
+        return expiries == null ? NO_EXPIRY : expiries[i];
+    }
+
+    public boolean hasExpired(int i, long time) {
+        return expiry(i) != NO_EXPIRY && expiry(i) <= time;
+    }
+
+    private int start(int i) {
+        return i == 0 ? 0 : ends[i - 1];
+    }
+
+    /** Whether the leaf's interval ends after the key. */
+    boolean endsAfter(byte[] key) {
+        return to == null || Arrays.compareUnsigned(key, to) < 0;
+    }
+
+    /** Returns the number of keys before a bound, which may lie outside the leaf. Null is after all keys. */
+    public int countBefore(byte @Nullable [] bound) {
+        if (bound == null || !endsAfter(bound)) {
+            return count();
+        }
+        int at = Arrays.compareUnsigned(bound, from) <= 0 ? 0 : search(bound);
+        return at < 0 ? -at - 1 : at;
+    }
+
+    /** Like {@link Arrays#binarySearch}, for a key within the bounds. */
+    private int search(byte[] key) {
+        int low = 0;
+        int high = ends.length - 1;
+        while (low <= high) {
+            int middle = (low + high) >>> 1;
+            int order = Arrays.compareUnsigned(suffixes, start(middle), ends[middle], key, prefix, key.length);
+            if (order == 0) {
+                return middle;
+            }
+            if (order < 0) {
+                low = middle + 1;
+            } else {
+                high = middle - 1;
+            }
+        }
+        return -low - 1;
+    }
+
+    /**
+     * Returns this leaf after a change, or null if there is nothing to do yet.
+     *
+     * @param visible whether reads see the change. Until then, nothing that could hide the key is applied
+     */
+    @Nullable
+    Leaf with(KeyChange change, boolean visible) {
+        int at = search(change.key());
+        if (change.tombstone()) {
+            return at < 0 ? null : without(at, validity.after(change.sequence(), true));
+        }
+        if (at < 0) {
+            return inserted(-at - 1, change, validity.after(change.sequence(), false));
+        }
+        long old = expiry(at);
+        boolean shortens = change.expiry() != NO_EXPIRY && (old == NO_EXPIRY || change.expiry() < old);
+        if (old == change.expiry() || (shortens && !visible)) {
+            return null;
+        }
+        long[] changed = expiries == null ? new long[ends.length] : expiries.clone();
+        changed[at] = change.expiry();
+        return new Leaf(from, to, prefix, suffixes, ends, changed, validity.after(change.sequence(), true));
+    }
+
+    private Leaf inserted(int at, KeyChange put, Validity next) {
+        int start = start(at);
+        int length = put.key().length - prefix;
+        byte[] longer = new byte[suffixes.length + length];
+        System.arraycopy(suffixes, 0, longer, 0, start);
+        System.arraycopy(put.key(), prefix, longer, start, length);
+        System.arraycopy(suffixes, start, longer, start + length, suffixes.length - start);
+        int[] newEnds = Arrays.copyOf(ends, ends.length + 1);
+        for (int i = at; i < newEnds.length; i++) {
+            newEnds[i] = start(i) + length;
+        }
+        long[] newExpiries = expiries == null && put.expiry() == NO_EXPIRY ? null : new long[newEnds.length];
+        if (newExpiries != null) {
+            if (expiries != null) {
+                System.arraycopy(expiries, 0, newExpiries, 0, at);
+                System.arraycopy(expiries, at, newExpiries, at + 1, ends.length - at);
+            }
+            newExpiries[at] = put.expiry();
+        }
+        return new Leaf(from, to, prefix, longer, newEnds, newExpiries, next);
+    }
+
+    private Leaf without(int at, Validity next) {
+        int start = start(at);
+        int length = ends[at] - start;
+        byte[] shorter = Arrays.copyOf(suffixes, suffixes.length - length);
+        System.arraycopy(suffixes, ends[at], shorter, start, shorter.length - start);
+        int[] newEnds = Arrays.copyOf(ends, ends.length - 1);
+        for (int i = at; i < newEnds.length; i++) {
+            newEnds[i] = ends[i + 1] - length;
+        }
+        long[] newExpiries = null;
+        if (expiries != null) {
+            newExpiries = Arrays.copyOf(expiries, newEnds.length);
+            System.arraycopy(expiries, at + 1, newExpiries, at, newEnds.length - at);
+        }
+        return new Leaf(from, to, prefix, shorter, newEnds, newExpiries, next);
+    }
+
+    /** Returns the same keys, only for the readers that this validity also admits. */
+    Leaf valid(Validity other) {
+        return new Leaf(from, to, prefix, suffixes, ends, expiries, validity.and(other));
+    }
+
+    /** Leaves out the keys that have expired by this time. */
+    Leaf withoutExpired(long time) {
+        List<Item> live = new ArrayList<>();
+        long notBefore = Long.MIN_VALUE;
+        for (int i = 0; i < count(); i++) {
+            if (hasExpired(i, time)) {
+                notBefore = Math.max(notBefore, expiry(i));
+            } else {
+                live.add(new Item(key(i), expiry(i)));
+            }
+        }
+        return of(from, to, live, validity.and(new Validity(0, 0, notBefore)));
+    }
+
+    /** Returns this leaf, or if it is too large its parts, in order. */
+    List<Leaf> split(int maxKeys) {
+        if (count() <= 1 || fits(count(), suffixes.length, maxKeys)) {
+            return List.of(this);
+        }
+        List<Item> items = items();
+        int half = items.size() / 2;
+        byte[] middle = items.get(half).key;
+        List<Leaf> parts = new ArrayList<>(
+                of(from, middle, items.subList(0, half), validity).split(maxKeys));
+        parts.addAll(of(middle, to, items.subList(half, items.size()), validity).split(maxKeys));
+        return parts;
+    }
+
+    private static boolean fits(int keys, long bytes, int maxKeys) {
+        return keys <= maxKeys && bytes <= MAX_BYTES;
+    }
+
+    /** Returns one leaf for this one and the next, or null if they are not adjacent or would be too large. */
+    @Nullable
+    Leaf joined(Leaf next, int maxKeys) {
+        long keyBytes =
+                suffixes.length + (long) prefix * count() + next.suffixes.length + (long) next.prefix * next.count();
+        boolean small = count() == 0 || next.count() == 0 || fits(count() + next.count(), keyBytes, maxKeys);
+        if (!small || !Arrays.equals(to, next.from)) {
+            return null;
+        }
+        List<Item> items = items();
+        items.addAll(next.items());
+        return of(from, next.to, items, validity.and(next.validity));
+    }
+
+    private List<Item> items() {
+        List<Item> items = new ArrayList<>(count());
+        for (int i = 0; i < count(); i++) {
+            items.add(new Item(key(i), expiry(i)));
+        }
+        return items;
+    }
+
+    /** The estimated heap that the leaf takes. */
+    long bytes() {
+        long perKey = Integer.BYTES + (expiries == null ? 0 : Long.BYTES);
+        return OVERHEAD + from.length + (to == null ? 0 : to.length) + suffixes.length + perKey * count();
+    }
+}
