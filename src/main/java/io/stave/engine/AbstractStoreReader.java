@@ -71,12 +71,16 @@ abstract class AbstractStoreReader implements StaveReader, NonBlockingReads.Sour
     public final List<byte @Nullable []> getAll(List<byte[]> wanted) {
         List<byte[]> all = validated(wanted);
         List<byte @Nullable []> values = new ArrayList<>(all.size());
+        int warmed = 0;
         while (values.size() < all.size()) {
             if (ahead.isWorthwhile()) {
                 for (Extent extent : fetch(all, values.size(), "getAll")) {
                     values.add(get(KeyBytes.of(all.get(values.size())), extent));
                 }
             } else {
+                if (values.size() >= warmed) {
+                    warmed = values.size() + ahead.warm(all.subList(values.size(), all.size()));
+                }
                 values.add(get(all.get(values.size())));
             }
         }

@@ -4,14 +4,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Decides when a scan may fill leaves. Fills may take a sixteenth of the time that scans spend seeking in segments, and
- * half of the time that the index saves them. So a range that is scanned once pays little, a hot one is indexed after a
+ * Decides when a scan may fill leaves. Fills may take an eighth of the time that scans spend seeking in segments, and
+ * the time that the index saves them. So a range that is scanned once pays little, a hot one is indexed after a
  * few scans, and a large one faster and faster. Thread-safe; a race only shifts a fill.
  */
 public final class FillPacer {
 
-    private static final int MISS_SHARE = 16;
-    private static final int HIT_SHARE = 2;
+    private static final int MISS_SHARE = 8;
 
     /** A fill that displaces other leaves may gain nothing, so it counts this many times. */
     private static final int EVICTION_FACTOR = 8;
@@ -42,7 +41,7 @@ public final class FillPacer {
 
     /** Records a scan that began in a leaf. */
     public void hit() {
-        earn(missNanos / HIT_SHARE);
+        earn(missNanos);
     }
 
     private void earn(long nanos) {

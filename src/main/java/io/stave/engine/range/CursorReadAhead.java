@@ -1,5 +1,6 @@
 package io.stave.engine.range;
 
+import io.stave.engine.read.ReadPath;
 import io.stave.engine.read.Extent;
 import io.stave.engine.read.ReadAhead;
 import java.util.List;
@@ -19,6 +20,7 @@ final class CursorReadAhead {
     private int next;
     private long reached;
     private long predicted;
+    private long warmed;
 
     CursorReadAhead(ReadAhead reads) {
         this.reads = reads;
@@ -34,6 +36,8 @@ final class CursorReadAhead {
         if (next == window.size() && reads.isWorthwhile() && windowSize() > 1) {
             window = reads.fetch(keys.peek((int) Math.min(windowSize(), ReadAhead.MAX_KEYS)));
             next = 0;
+        } else if (reached >= warmed && keys.located() == null && windowSize() > 1 && !reads.isWorthwhile()) {
+            warmed = reached + reads.warm(keys.peek((int) Math.min(windowSize(), ReadPath.PREFETCH_BATCH)));
         }
         reached++;
         return next < window.size() ? window.get(next++) : null;

@@ -39,7 +39,7 @@ final class LeafScan {
             // Until its record is published, a key has the expiry of an older one, so readers have to look it up.
             boolean published = keys.filter().isPublished(keys.sequence());
             unpublished = Math.max(unpublished, published ? 0 : keys.sequence());
-            if (inKeydir.test(keys.key())) {
+            if ((published && keys.expiry() == RecordFormat.NO_EXPIRY) || inKeydir.test(keys.key())) {
                 items.add(new Leaf.Item(keys.key(), published ? keys.expiry() : RecordFormat.NO_EXPIRY));
                 bytes += keys.key().length;
             }

@@ -125,9 +125,12 @@ final class SnapshotHandle implements Snapshot {
         ReadAhead ahead = snapshots.reads().ahead();
         VisibilityCheck visibility = snapshots.visibility(snapshot);
         int fetched = 0;
+        int warmed = 0;
         for (int i = 0; i < all.size(); i++) {
             if (i >= fetched && ahead.isWorthwhile()) {
                 fetched = i + ahead.fetch(all.subList(i, all.size())).size();
+            } else if (i >= Math.max(fetched, warmed)) {
+                warmed = i + ahead.warm(all.subList(i, all.size()));
             }
             values.add(new SnapshotLookup(this, snapshots, visibility, all.get(i)).value());
         }
