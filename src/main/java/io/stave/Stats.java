@@ -118,6 +118,8 @@ public record Stats(
      *     much is resident
      * @param pinnedBytes bytes of merged segments that snapshots or reads still hold, in addition to {@code diskBytes}.
      *     They are freed when the last holder finishes
+     * @param linkedBytes the part of {@code diskBytes} that has another hard link, as in a checkpoint, so that a merge
+     *     cannot free it. Up to a second old, and 0 on Windows. Since 0.7
      * @since 0.1
      */
     public record Space(
@@ -127,7 +129,20 @@ public record Stats(
             long expiredBytes,
             long tombstoneBytes,
             long mappedBytes,
-            long pinnedBytes) {
+            long pinnedBytes,
+            long linkedBytes) {
+
+        /** Creates statistics without linked bytes. */
+        public Space(
+                long diskBytes,
+                long liveBytes,
+                long deadBytes,
+                long expiredBytes,
+                long tombstoneBytes,
+                long mappedBytes,
+                long pinnedBytes) {
+            this(diskBytes, liveBytes, deadBytes, expiredBytes, tombstoneBytes, mappedBytes, pinnedBytes, 0);
+        }
 
         /** {@return the space amplification, {@code diskBytes / liveBytes}, or 0 if nothing is live} */
         public double amplification() {

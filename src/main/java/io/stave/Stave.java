@@ -846,7 +846,8 @@ public interface Stave extends StaveReader {
      *
      * @return the result of the merge
      * @throws StoreFullException if there is no space for the output. When space is short, the merge proceeds one
-     *     segment at a time; completed work is kept, the remaining segments are unchanged, and no data is lost
+     *     segment at a time; completed work is kept, the remaining segments are unchanged, and no data is lost.
+     *     Merging segments that are hard-linked to a checkpoint frees nothing, so it needs room for all their copies
      * @throws StoreIOException if an output segment cannot be written, with the same guarantees. An unreadable input is
      *     skipped and listed in the report instead
      * @throws StoreFailedException if an fsync fails or has failed before

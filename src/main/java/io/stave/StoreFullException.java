@@ -7,7 +7,7 @@ import java.util.OptionalLong;
 /**
  * Thrown when there is not enough disk space for a write. The write was rolled back completely, and the store accepts
  * writes again as soon as space is available (I8). Deletes and {@link Stave#merge()} have a reserve of their own, so
- * they can be used to free space.
+ * they can be used to free space, unless the hard links of a checkpoint hold it. The message then says so.
  *
  * @since 0.1
  */
@@ -28,7 +28,20 @@ public final class StoreFullException extends StaveException {
      * @param usable the bytes available, excluding the reserve
      */
     public StoreFullException(String file, long needed, long usable) {
-        super(file + ": no room for " + needed + " bytes, " + usable + " are usable." + ADVICE, null);
+        this(file, needed, usable, ADVICE);
+    }
+
+    /**
+     * Reports a shortage that was detected before writing, and has a remedy of its own.
+     *
+     * @param file the file that has to grow, or the store
+     * @param needed the bytes required
+     * @param usable the bytes available, excluding the reserve
+     * @param advice sentences with the outcome and the remedy, starting with a space
+     * @since 0.7
+     */
+    public StoreFullException(String file, long needed, long usable, String advice) {
+        super(file + ": no room for " + needed + " bytes, " + usable + " are usable." + advice, null);
         this.needed = needed;
         this.usable = usable;
     }

@@ -17,7 +17,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the result of {@code Stave.health()}. Queries the file system once, takes no locks, and has no side effects.
+ * Builds the result of {@code Stave.health()}. Takes no locks and has no side effects. Queries the file system once,
+ * and for hard links if space is low.
  */
 final class HealthReport {
 
@@ -72,9 +73,10 @@ final class HealthReport {
             return null;
         }
         if (room.level() != DiskRoom.Level.AMPLE) {
+            String advice = space.links().advice();
             problems.add("The disk of " + store + " is low on space: " + room.usableBytes()
                     + " bytes are free, and puts may use " + room.spareBytes()
-                    + " bytes. Free up space, or delete keys and merge.");
+                    + " bytes." + (advice == null ? " Free up space, or delete keys and merge." : advice));
         }
         return room;
     }

@@ -280,7 +280,7 @@ public final class StoreComponents {
                 reading.blobs(),
                 clock,
                 events);
-        this.report = new StatsReport(counters, load::report);
+        this.report = new StatsReport(counters, load::report, space.links()::bytes);
         this.healthReport = new HealthReport(directory.path(), errorHandler, space, segments);
         this.statsFile = new StatsFile(directory, this::peekStats, this::activity, space::roomForOptionalFile);
         this.housekeeping =

@@ -182,6 +182,8 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
                 "stave.space.pinned",
                 "Bytes of replaced segments that snapshots or reads still hold",
                 stats -> stats.space().pinnedBytes());
+        bytes(list, "stave.space.linked", "Bytes of segments that hard links hold", stats -> stats.space()
+                .linkedBytes());
         list.gauge(
                 "stave.space.amplification",
                 "",

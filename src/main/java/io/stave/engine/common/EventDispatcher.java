@@ -151,15 +151,16 @@ public final class EventDispatcher implements AutoCloseable {
         enqueue(each -> each.stopped(new StoreFailedException(failure)));
     }
 
-    /** Reports a change in the free space level. */
-    public void room(DiskRoom room) {
+    /** Reports a change in the free space level. {@code advice} replaces the usual remedy. */
+    public void room(DiskRoom room, @Nullable String advice) {
         JfrEvents.lowDisk(store, room);
         if (room.level() == DiskRoom.Level.AMPLE) {
             logger.info("disk space is sufficient again: " + room.spareBytes() + " bytes are available for puts.");
         } else {
             logger.warn(
                     "disk space is low: " + room.usableBytes() + " bytes are free, and puts may use "
-                            + room.spareBytes() + " bytes. Free disk space, or delete keys and merge.",
+                            + room.spareBytes() + " bytes."
+                            + (advice == null ? " Free disk space, or delete keys and merge." : advice),
                     null);
         }
         enqueue(each -> each.diskRoomChanged(room));

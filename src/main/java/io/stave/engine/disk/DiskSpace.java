@@ -60,6 +60,7 @@ public final class DiskSpace {
     private final EventDispatcher events;
     private final StoreLog logger;
     private final MergeSpace round;
+    private final HardLinks links;
 
     /** Deletes files that only save time, and returns whether there were any. */
     private volatile BooleanSupplier evictCache = () -> false;
@@ -107,6 +108,7 @@ public final class DiskSpace {
         this.events = events;
         this.logger = new StoreLog(directory.path());
         this.round = new MergeSpace(directory);
+        this.links = new HardLinks(directory, segments);
     }
 
     private DiskShares shares() {
@@ -116,6 +118,10 @@ public final class DiskSpace {
     /** The space accounting of the running merge round. */
     public MergeSpace round() {
         return round;
+    }
+
+    public HardLinks links() {
+        return links;
     }
 
     /**
@@ -215,7 +221,11 @@ public final class DiskSpace {
     }
 
     private StoreFullException full(long bytes, long spendable) {
-        return new StoreFullException(directory.path().toString(), bytes, Math.max(0, spendable));
+        String store = directory.path().toString();
+        String advice = links.advice();
+        return advice == null
+                ? new StoreFullException(store, bytes, Math.max(0, spendable))
+                : new StoreFullException(store, bytes, Math.max(0, spendable), " The write was undone." + advice);
     }
 
     // ---- The methods below may be called from any thread.
@@ -274,7 +284,7 @@ public final class DiskSpace {
                 ? room.spareBytes() >= LOW_SPACE_SEGMENTS * sizing.now() * 3 / 2
                 : room.level().compareTo(before) > 0;
         if (shouldReport && reportedLevel.compareAndSet(before, room.level()) && room.level() != before) {
-            events.room(room);
+            events.room(room, room.level() == Level.AMPLE ? null : links.advice());
         }
     }
 
@@ -368,8 +378,9 @@ public final class DiskSpace {
     public boolean roomToExpand(long inputBytes, long outputBytes) throws IOException {
         DiskShares shares = shares();
         long spare = file.all() - shares.floorForPuts();
-        long growth = outputBytes - inputBytes;
-        long hints = round.bytesToFree - inputBytes; // those of the outputs are about as long
+        long freed = inputBytes - round.linkedBytes;
+        long growth = outputBytes - freed;
+        long hints = round.bytesToFree - freed; // those of the outputs are about as long
         // The merge share counts the inputs' hints as space to be freed, and grows with the store.
         long uncounted = Math.min(growth, hints) + 2 * growth / SegmentSizing.SHARES;
         return spare + rootReservedBytes() + shares.merge() >= round.pendingBytes + hints

@@ -6,6 +6,7 @@ import io.stave.engine.lock.Interrupts;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -77,6 +78,7 @@ public final class MergeController {
 
     private volatile boolean progressExpected;
     private volatile long optionalGarbage;
+    private volatile Set<Long> deferred = Set.of();
     private volatile @Nullable Round round;
 
     /** The total bytes that merges have allowed waiting writers to append. */
@@ -118,6 +120,11 @@ public final class MergeController {
         optionalGarbage = GarbageMarks.optionalGarbage(spare, volume, level().total);
     }
 
+    /** Sets the ids of the segments that merges leave alone for now. Writers do not wait for their garbage. */
+    public void deferred(Set<Long> segmentIds) {
+        deferred = segmentIds;
+    }
+
     /**
      * The state of the store, in bytes.
      *
@@ -131,13 +138,13 @@ public final class MergeController {
         long total = 0;
         long dead = 0;
         long unsealed = 0;
-        long damaged = 0;
+        long unmergeable = 0;
         long due = 0;
         for (Segment segment : listed) {
             total += segment.length();
             dead += segment.deadBytes() + segment.liveBytes();
             unsealed += segment.state() == Segment.State.SEALED ? 0 : segment.deadBytes();
-            damaged += segment.damaged() ? segment.deadBytes() : 0;
+            unmergeable += segment.damaged() || deferred.contains(segment.id()) ? segment.deadBytes() : 0;
             due += segment.tombstonesDue() ? segment.tombstoneBytes() : 0;
         }
         // While the keydir is repointed, live bytes move to outputs that are not listed yet.
@@ -146,7 +153,7 @@ public final class MergeController {
         // What a round has passed is still on disk, so it is only discounted if there is room for it.
         long passed = running == null ? 0 : Math.min(running.passed(listed), optionalGarbage);
         // Garbage in the active segment cannot be merged yet.
-        long garbage = dead - damaged - Math.min(unsealed, sizing.of(total)) - passed;
+        long garbage = dead - unmergeable - Math.min(unsealed, sizing.of(total)) - passed;
         return new Level(
                 total,
                 garbage,

@@ -36,6 +36,9 @@ public final class MergeSpace {
     /** The sum over all inputs. */
     volatile long bytesToFree;
 
+    /** The length of the inputs that have another hard link. Deleting them frees nothing. */
+    volatile long linkedBytes;
+
     /** Bytes of output, including writes in progress. */
     private volatile long written;
 
@@ -52,7 +55,11 @@ public final class MergeSpace {
         try {
             end();
             for (Segment input : selected) {
-                inputs.put(input.id(), onDisk(input));
+                if (directory.isLinked(input.name())) {
+                    linkedBytes += input.length();
+                } else {
+                    inputs.put(input.id(), onDisk(input));
+                }
             }
             bytesToFree = inputs.values().stream().mapToLong(Long::longValue).sum();
         } finally {
@@ -142,6 +149,7 @@ public final class MergeSpace {
             written = 0;
             inputs.clear();
             bytesToFree = 0;
+            linkedBytes = 0;
         } finally {
             mutex.unlock();
         }

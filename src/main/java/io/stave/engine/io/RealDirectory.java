@@ -36,6 +36,9 @@ public final class RealDirectory implements StoreDirectory {
     /** The attribute that holds a file's device id. */
     private static final String DEVICE = "unix:dev";
 
+    /** The attribute that holds a file's number of hard links. */
+    private static final String LINKS = "unix:nlink";
+
     private final Path path;
     private final PinnedDirectory pinned;
     private final MemoryFile memory;
@@ -252,6 +255,15 @@ public final class RealDirectory implements StoreDirectory {
         }
         Object key = fileKey(name);
         return key != null && other instanceof RealDirectory real && key.equals(real.fileKey(name));
+    }
+
+    @Override
+    public boolean isLinked(String name) {
+        try {
+            return windows == null && read(name, file -> (Integer) Files.getAttribute(file, LINKS)) > 1;
+        } catch (IOException | IllegalArgumentException | UnsupportedOperationException e) {
+            return false;
+        }
     }
 
     @Override

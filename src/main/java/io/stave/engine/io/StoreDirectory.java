@@ -72,6 +72,14 @@ public interface StoreDirectory extends Closeable {
     }
 
     /**
+     * Whether the file has another hard link, so that deleting it frees no space. False if it is missing or the
+     * platform does not report links.
+     */
+    default boolean isLinked(String name) {
+        return false;
+    }
+
+    /**
      * Opens a file for reading. The caller must close it.
      *
      * @throws java.nio.file.NoSuchFileException if the file does not exist

@@ -77,6 +77,9 @@ public final class BackgroundMerge {
     /** The files that the last plan excluded as unreadable. */
     private String unreadable = "";
 
+    /** The segments that the last plan excluded because of their hard links. */
+    private Set<Long> linked = Set.of();
+
     private long wait;
     private long waitUntil;
 
@@ -352,7 +355,12 @@ public final class BackgroundMerge {
     /** Plans a round. Reclaiming garbage takes precedence over compressing or decompressing. */
     MergePlan choose(MergeRoom room) throws IOException {
         long now = clock.nanos();
+        linked = inputs.linked().deferred(room);
+        controller.deferred(linked);
         LongFunction<@Nullable String> refused = id -> {
+            if (linked.contains(id)) {
+                return LinkedInputs.REASON;
+            }
             TemporaryExclusion refusal = exclusions.get(id);
             return refusal == null || refusal.until - now <= 0 ? null : refusal.reason;
         };
@@ -376,7 +384,8 @@ public final class BackgroundMerge {
         return exclusions.values().stream()
                 .mapToLong(exclusion -> exclusion.until - now)
                 .filter(left -> left > 0)
-                .reduce(Worker.UNTIL_WOKEN, Math::min);
+                // Nothing signals that a link was removed.
+                .reduce(linked.isEmpty() ? Worker.UNTIL_WOKEN : MAX_BACKOFF_NANOS, Math::min);
     }
 
     /** Whether merges may run: their window is open, or disk space is low. Thread-safe. */

@@ -35,6 +35,7 @@ public final class MergeInputs {
     private final Reclaimer reclaimer;
     private final ChangeRetention retention;
     private final CompressionPolicy compression;
+    private final LinkedInputs linked;
 
     public MergeInputs(WriteContext store, Reclaimer reclaimer, CompressionPolicy compression) {
         this.segments = store.segments();
@@ -43,6 +44,7 @@ public final class MergeInputs {
         this.reclaimer = reclaimer;
         this.retention = store.manifestEditor().retention();
         this.compression = compression;
+        this.linked = new LinkedInputs(store, compression);
     }
 
     /** Plans a manual merge of the chosen segments, or of all if {@code chosen} is null. */
@@ -88,6 +90,10 @@ public final class MergeInputs {
                 round.stream().mapToLong(MergeSpace::maxBytesToCopy).sum(),
                 round.stream().mapToLong(Segment::deadBytes).sum(),
                 List.of());
+    }
+
+    LinkedInputs linked() {
+        return linked;
     }
 
     CompressionPolicy compression() {
@@ -155,8 +161,27 @@ public final class MergeInputs {
     /**
      * Returns the oldest inputs whose live bytes fit into half of the free space, and at least one. If space is low,
      * those with the fewest live bytes come first.
+     *
+     * @throws io.stave.StoreFullException if only hard-linked inputs are left, and there is no room to copy them
      */
     List<Segment> nextRound(List<Segment> inputs) throws IOException {
+        List<Segment> unaffordable = linked.unaffordable(inputs);
+        if (unaffordable.size() == inputs.size()) {
+            reclaimer.await(); // the inputs of earlier rounds may not be deleted yet
+            unaffordable = linked.unaffordable(inputs);
+        }
+        if (unaffordable.size() == inputs.size()) {
+            throw linked.refusal(unaffordable);
+        }
+        if (unaffordable.isEmpty()) {
+            return firstThatFit(inputs);
+        }
+        List<Segment> others = new ArrayList<>(inputs);
+        others.removeAll(unaffordable);
+        return firstThatFit(others);
+    }
+
+    private List<Segment> firstThatFit(List<Segment> inputs) throws IOException {
         boolean compress = compression.compresses();
         ToLongFunction<Segment> cost = input -> CompressionPolicy.bytesToCopy(input, compress);
         long budget = space.mergeRoom().forCopies() / 2;

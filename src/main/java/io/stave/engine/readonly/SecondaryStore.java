@@ -127,7 +127,7 @@ public final class SecondaryStore {
         this.firstLoad = view.load();
         this.blobFiles = new BlobFiles(directory, events, true);
         Counters counters = new Counters();
-        this.stats = new StatsReport(counters, firstLoad::report);
+        this.stats = new StatsReport(counters, firstLoad::report, () -> 0);
         ReadContext reading =
                 new ReadContext(directory, hash, view.keydir(), view.segments(), epoch, clock, events, blobFiles);
         this.reads = new ReadPath(reading, counters);

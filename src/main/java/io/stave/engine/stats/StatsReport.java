@@ -16,6 +16,7 @@ import io.stave.engine.snapshot.Snapshots;
 import io.stave.engine.write.WriteQueue;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** Assembles {@link Stats} from the store's components. */
@@ -31,11 +32,13 @@ public final class StatsReport {
     private final long opened = System.nanoTime();
     private final Counters counters;
     private final Supplier<RecoveryReport> recovery;
+    private final LongSupplier linkedBytes;
 
     /** Creates the report for a store that is being opened. */
-    public StatsReport(Counters counters, Supplier<RecoveryReport> recovery) {
+    public StatsReport(Counters counters, Supplier<RecoveryReport> recovery, LongSupplier linkedBytes) {
         this.counters = counters;
         this.recovery = recovery;
+        this.linkedBytes = linkedBytes;
     }
 
     /** Returns the statistics of a writable store. */
@@ -112,7 +115,7 @@ public final class StatsReport {
                 index);
     }
 
-    private static Stats.Space space(LiveSegments segments, List<SegmentStats> list, long pinnedBySnapshots) {
+    private Stats.Space space(LiveSegments segments, List<SegmentStats> list, long pinnedBySnapshots) {
         long live = 0;
         long dead = 0;
         long expired = 0;
@@ -133,6 +136,7 @@ public final class StatsReport {
         for (Segment segment : segments.replaced()) {
             pinned += segment.length();
         }
-        return new Stats.Space(length, live, dead, expired, tombstones, mapped, pinned);
+        long linked = Math.min(length, linkedBytes.getAsLong());
+        return new Stats.Space(length, live, dead, expired, tombstones, mapped, pinned, linked);
     }
 }

@@ -41,15 +41,15 @@ class EventDispatcherTest {
                     }
                 },
                 EngineSettings.DEFAULT);
-        events.room(ROOM);
+        events.room(ROOM, null);
         inside.await();
         for (int i = 0; i < EventDispatcher.MAX_QUEUED_EVENTS + 500; i++) {
-            events.room(ROOM);
+            events.room(ROOM, null);
         }
         release.countDown();
         events.close();
         assertEquals(1 + EventDispatcher.MAX_QUEUED_EVENTS, delivered.get());
-        events.room(ROOM);
+        events.room(ROOM, null);
         assertEquals(1 + EventDispatcher.MAX_QUEUED_EVENTS, delivered.get(), "no event is delivered after close");
     }
 
