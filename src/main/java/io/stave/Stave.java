@@ -846,8 +846,8 @@ public interface Stave extends StaveReader {
      *
      * @return the result of the merge
      * @throws StoreFullException if there is no space for the output. When space is short, the merge proceeds one
-     *     segment at a time; completed work is kept, the remaining segments are unchanged, and no data is lost.
-     *     Merging segments that are hard-linked to a checkpoint frees nothing, so it needs room for all their copies
+     *     segment at a time; completed work is kept, the remaining segments are unchanged, and no data is lost. Merging
+     *     segments that are hard-linked to a checkpoint frees nothing, so it needs room for all their copies
      * @throws StoreIOException if an output segment cannot be written, with the same guarantees. An unreadable input is
      *     skipped and listed in the report instead
      * @throws StoreFailedException if an fsync fails or has failed before
@@ -928,6 +928,10 @@ public interface Stave extends StaveReader {
      * Closes the store: rejects new calls, waits for calls and futures in flight, fsyncs, seals the active segment and
      * releases the lock. Idempotent. A store that is not closed loses no acknowledged writes, but takes longer to
      * reopen.
+     *
+     * <p>It stops waiting for a listener or a future's callback that calls {@code System.exit} or does not return
+     * within 10 seconds. The writes of later futures are still applied, but those futures complete only if the callback
+     * returns.
      *
      * @throws StoreFailedException if the final fsync fails, or a background fsync failed and no call has reported it
      *     yet. The store is closed regardless and recovers when it is reopened

@@ -12,8 +12,9 @@ import java.util.Objects;
  *
  * <p><b>Slow or failing listeners</b> cannot harm the store. Exceptions are logged, and delivery continues. Up to 1,024
  * events are queued for a slow listener; further events are dropped, and their number is logged. {@link Stave#close()}
- * waits for the queue to drain, unless the listener itself calls it, so every method must return eventually. During
- * that time the store may throw {@link StoreClosedException}. No events are delivered after the store is closed.
+ * waits for the queue to drain, unless the listener itself calls it. During that time the store may throw
+ * {@link StoreClosedException}. If a method calls {@code System.exit} or keeps the close waiting for 10 seconds, the
+ * close abandons it and drops the queued events. No events are delivered after the store is closed.
  *
  * <p>A read-only store reports only corruption.
  *

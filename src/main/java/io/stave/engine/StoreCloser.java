@@ -107,7 +107,12 @@ public final class StoreCloser {
         if (saveImage) {
             components.imageSaver.saveBeforeClose();
         }
-        components.writeQueue.close();
+        if (!components.writeQueue.close()) {
+            components.logger.warn(
+                    "closing without waiting for a future's callback, which has not returned. Later futures complete"
+                            + " when it does. Block or call System.exit on another thread.",
+                    null);
+        }
         components.periodicSync.close();
         components.housekeeping.close();
         if (!components.settings.inline()) {

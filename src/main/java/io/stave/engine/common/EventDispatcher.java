@@ -42,6 +42,9 @@ public final class EventDispatcher implements AutoCloseable {
     private final AtomicInteger dropped = new AtomicInteger();
     private final Set<String> damaged = ConcurrentHashMap.newKeySet();
 
+    /** Whether the close has stopped waiting for the listener, which then receives no more events. */
+    private volatile boolean abandoned;
+
     /** Creates a dispatcher for the store in the given directory. */
     public EventDispatcher(Path store, StoreListener listener, EngineSettings settings) {
         this.store = store.toString();
@@ -187,6 +190,9 @@ public final class EventDispatcher implements AutoCloseable {
 
     private void deliver(Consumer<StoreListener> notice) {
         waiting.decrementAndGet();
+        if (abandoned) {
+            return;
+        }
         try {
             notice.accept(listener);
         } catch (Throwable e) {
@@ -195,6 +201,7 @@ public final class EventDispatcher implements AutoCloseable {
                             + ". The store is unaffected, but the listener may have missed this event.",
                     e);
         }
+        worker.progressed();
         int lost = dropped.getAndSet(0);
         if (lost > 0) {
             logger.warn(
@@ -207,9 +214,15 @@ public final class EventDispatcher implements AutoCloseable {
         return worker.isCurrentThread();
     }
 
-    /** Delivers the queued events. */
+    /** Delivers the queued events, unless the listener is stuck. */
     @Override
     public void close() {
-        worker.close();
+        if (!worker.closeUnlessStuck()) {
+            abandoned = true;
+            logger.warn(
+                    "closing without waiting for the listener, which has not returned; dropped " + waiting.get()
+                            + " events. Block or call System.exit on another thread.",
+                    null);
+        }
     }
 }

@@ -6,8 +6,10 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,12 +25,20 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
     /** The thread is kept this long after a task, so that waking a busy worker takes no lock that stores share. */
     private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+    /** How long a close waits for one call of the application's code. */
+    public static final int CALLBACK_TIMEOUT_SECONDS = 10;
+
+    private static final long CALLBACK_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
     private final String name;
     private final BackgroundErrorHandler errorHandler;
     private final @Nullable Scheduler scheduler;
     private final LongSupplier duty;
     private final @Nullable ClassLoader loader = Thread.currentThread().getContextClassLoader();
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+
+    /** The number of {@link #progressed} calls. Written by the running task only. */
+    private final AtomicLong progress = new AtomicLong();
 
     private volatile @Nullable Thread thread;
     private volatile boolean woken;
@@ -40,7 +50,9 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
     private volatile long due = UNTIL_WOKEN;
     private volatile boolean closed;
     private State state = State.IDLE;
-    private boolean closedItself;
+
+    /** Whether the close did not wait, so that the last task has to unregister the worker. */
+    private boolean detached;
 
     private enum State {
         IDLE,
@@ -177,7 +189,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
             try {
                 if (tryRelease(scheduler, now, woken ? 0 : delay, now < lingerUntil)) {
                     Scheduler.label(ownName, ownLoader);
-                    unregister = closedItself;
+                    unregister = detached;
                     break;
                 }
             } finally {
@@ -230,33 +242,82 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
         return false;
     }
 
+    /** Records that a call of the application's code has returned; see {@link #closeUnlessStuck}. */
+    public void progressed() {
+        progress.lazySet(progress.get() + 1);
+    }
+
     /** Ends the duty and waits for the remaining tasks. When called from one of them, returns without waiting. */
     @Override
     public void close() {
+        close(Scheduler.NEVER);
+    }
+
+    /**
+     * Like {@link #close}, for a worker that calls the application, which may be waiting for the closing thread. Stops
+     * waiting if a call is in {@code System.exit} or exceeds its timeout. The remaining tasks run if it ever returns.
+     *
+     * @return false if a call was abandoned
+     */
+    public boolean closeUnlessStuck() {
+        return close(TimeUnit.SECONDS.toNanos(CALLBACK_TIMEOUT_SECONDS));
+    }
+
+    boolean close(long timeoutNanos) {
         mutex.lock();
         try {
             closed = true;
-            closedItself |= isCurrentThread();
+            detached |= isCurrentThread();
             if (scheduler == null || isCurrentThread()) {
-                return;
+                return true;
             }
             LockSupport.unpark(thread);
         } finally {
             mutex.unlock();
         }
         runHere(true);
-        awaitIdle();
-        scheduler.unregister(this);
+        boolean idle = awaitIdle(timeoutNanos);
+        if (idle) {
+            scheduler.unregister(this);
+        }
+        return idle;
     }
 
-    private void awaitIdle() {
+    private boolean awaitIdle(long timeoutNanos) {
         mutex.lock();
         try {
+            long seen = progress.get();
+            long since = Scheduler.now();
             while (state != State.IDLE) {
-                mutex.await();
+                long now = Scheduler.now();
+                if (progress.get() != seen) {
+                    seen = progress.get();
+                    since = now;
+                } else if (isStuck(now - since, timeoutNanos)) {
+                    detached = true;
+                    return false;
+                }
+                mutex.await(timeoutNanos == Scheduler.NEVER ? Long.MAX_VALUE : CALLBACK_POLL_NANOS);
             }
+            return true;
         } finally {
             mutex.unlock();
+        }
+    }
+
+    private boolean isStuck(long nanos, long timeoutNanos) {
+        return timeoutNanos != Scheduler.NEVER
+                && (nanos >= timeoutNanos || (nanos >= CALLBACK_POLL_NANOS && isExiting(thread)));
+    }
+
+    /** {@code System.exit} never returns, and waits for the shutdown hook that may be closing this worker. */
+    private static boolean isExiting(@Nullable Thread thread) {
+        try {
+            return thread != null
+                    && Stream.of(thread.getStackTrace())
+                            .anyMatch(frame -> frame.getClassName().equals("java.lang.Shutdown"));
+        } catch (SecurityException | OutOfMemoryError e) {
+            return false; // the timeout still applies
         }
     }
 }

@@ -258,8 +258,11 @@ public final class WriteQueue {
         return completer.isCurrentThread();
     }
 
-    /** Rejects new writes, and waits until pending ones have finished and their futures are complete. */
-    public void close() {
+    /**
+     * Rejects new writes, and waits until pending ones have finished and their futures are complete. Returns false if
+     * it stopped waiting for a future's callback that is stuck.
+     */
+    public boolean close() {
         lock.lock();
         try {
             closed = true;
@@ -271,7 +274,7 @@ public final class WriteQueue {
             lock.unlock();
         }
         committer.close();
-        completer.close();
+        return completer.closeUnlessStuck();
     }
 
     /** The highest sequence assigned so far. */
@@ -502,6 +505,9 @@ public final class WriteQueue {
         if (failure != null) {
             errorHandler.reported(failure);
         }
-        writes.forEach(write -> write.complete(failure));
+        for (WriteGroup.AsyncWrite<?> write : writes) {
+            write.complete(failure);
+            completer.progressed();
+        }
     }
 }
