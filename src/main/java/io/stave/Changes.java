@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  * deletes for one day and stays on while a cursor is used at least daily; see {@link Options#keepChanges(Duration)}. A
  * consumer that falls further behind gets a {@link ChangesLostException} and must start over from a snapshot.
  *
- * <p><b>Cost.</b> The feed adds no work for writers. Catching up takes time proportional to the number of changes. Each
- * delete or expired value occupies 20 bytes plus its key on disk while it is retained.
+ * <p><b>Cost.</b> The feed adds no work for writers. Catching up takes time proportional to the number of changes; a
+ * new cursor also reads the hint of each sealed segment that has any. Each delete or expired value occupies 20 bytes
+ * plus its key on disk while it is retained.
  *
  * <p>This interface is not meant to be implemented outside the library; future releases may add methods.
  *

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Merged segments overlap and are not sorted by sequence, but they consist of long ascending runs. Each segment's
  * hint is therefore read once to split it into {@linkplain Zone zones}: byte ranges, each with its lowest pending
  * sequence. A window scans only the zones that overlap it, and hands back the records that do not fit. A log segment
- * that is unsealed or has many changes is a single zone, read sequentially.
+ * that is unsealed or has many changes is a single zone, read sequentially. In an unsealed one, reading starts at a
+ * mark of its {@link io.stave.engine.segments.SequenceIndex}.
  *
  * <p>A search for keys alone avoids long values: a sealed segment that consists mostly of them is a single zone, listed
  * from its hint, and the log is read by a {@link KeyWalk}. Not thread-safe.
@@ -232,7 +233,7 @@ final class ChangeSearch {
             return;
         }
         if (zone.lowest == NONE && (!part.sealed() || part.segment().maxSequence() > after)) {
-            zone.pending(part.segment().minSequence(), zone.end);
+            zone.pending(part.segment().minSequence(), Math.max(zone.end, zone.segment.skipTo(after)));
             queue.add(zone);
         }
         zone.end = part.end();

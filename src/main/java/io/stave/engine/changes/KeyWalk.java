@@ -43,11 +43,12 @@ final class KeyWalk {
 
     private long returned;
 
-    KeyWalk(ReadPath reads, Segment segment, ReadableFile file) {
+    /** {@code skipped} is the sequence that precedes the first range, or 0 if that begins the segment. */
+    KeyWalk(ReadPath reads, Segment segment, ReadableFile file, long skipped) {
         this.reads = reads;
         this.segment = segment;
         this.file = file;
-        this.passed = segment.minSequence() - 1;
+        this.passed = Math.max(skipped, segment.minSequence() - 1);
     }
 
     /** Switches to a range, which usually begins where the last one was left. */

@@ -11,6 +11,7 @@ import io.stave.engine.range.SegmentFile;
 import io.stave.engine.range.SegmentReplacedException;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.SequenceIndex;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +26,12 @@ final class SegmentChanges {
     private @Nullable SegmentHeader header;
     private long firstSequence;
     private @Nullable KeyWalk keyWalk;
+
+    /** The sequence of the last record that {@link #skipTo} has skipped, or 0. */
+    private long skipped;
+
+    /** Where this cursor last marked the segment's {@link SequenceIndex}. */
+    private long marked;
 
     /** Receives records. */
     @FunctionalInterface
@@ -81,6 +88,13 @@ final class SegmentChanges {
         return firstSequence;
     }
 
+    /** Returns an offset in the part before which no record has a higher sequence than {@code after}. */
+    long skipTo(long after) {
+        SequenceIndex.Mark mark = segment().sequences().floor(after);
+        skipped = mark.sequence();
+        return Math.min(mark.offset(), part.end());
+    }
+
     /** Lists the latest record of each key, in key order. Returns false if the segment has no usable hint. */
     boolean listHint(Visitor visitor) {
         return part.sealed() && segment().hint().tryRead(entry -> visitor.visit(entry, entry.hasPrefix(prefix), false));
@@ -100,7 +114,7 @@ final class SegmentChanges {
 
     /** Like {@link #walk}, for a log segment whose values are not needed. */
     void walkKeys(long from, long end, Visitor visitor) throws IOException {
-        KeyWalk keys = keyWalk == null ? new KeyWalk(reads, segment(), file()) : keyWalk;
+        KeyWalk keys = keyWalk == null ? new KeyWalk(reads, segment(), file(), skipped) : keyWalk;
         keyWalk = keys;
         keys.open(from, end);
         SegmentWalk walk = WALK.get();
@@ -118,6 +132,7 @@ final class SegmentChanges {
             while (record != null
                     && visitor.visit(
                             record, record.hasPrefix(prefix), (record.flags() & RecordFormat.CONTINUES) == 0)) {
+                mark(record);
                 record = records.next();
             }
         } catch (CorruptionException e) {
@@ -128,6 +143,14 @@ final class SegmentChanges {
             }
         } finally {
             walk.close();
+        }
+    }
+
+    private void mark(KeyEntry record) {
+        long end = record.offset() + record.length();
+        if (!part.sealed() && end - marked >= SequenceIndex.STRIDE) {
+            segment().sequences().add(record.sequence(), end);
+            marked = end;
         }
     }
 

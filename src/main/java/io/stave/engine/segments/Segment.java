@@ -47,6 +47,7 @@ public final class Segment implements SegmentSource {
     private final String name;
     private final StoreId storeId;
     private final SegmentHint hint;
+    private final SequenceIndex sequences = new SequenceIndex();
 
     private volatile Mapping mapping;
     private volatile State state = State.ACTIVE;
@@ -155,6 +156,11 @@ public final class Segment implements SegmentSource {
 
     public SegmentHint hint() {
         return hint;
+    }
+
+    /** The index of an unsealed segment. That of a sealed one is empty. */
+    public SequenceIndex sequences() {
+        return sequences;
     }
 
     /** Describes the current content, to verify files against. */
@@ -368,6 +374,7 @@ public final class Segment implements SegmentSource {
 
     /** Called after an append, before its locations are published. */
     void appended(long newLength, long newMaxSequence) {
+        sequences.appended(Math.max(maxSequence, newMaxSequence), newLength);
         length = newLength;
         maxSequence = newMaxSequence;
     }
@@ -386,6 +393,7 @@ public final class Segment implements SegmentSource {
         digest = sealedDigest;
         hint.markReady();
         state = State.SEALED;
+        sequences.discard();
     }
 
     public SegmentStats stats() {
