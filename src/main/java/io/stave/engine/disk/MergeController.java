@@ -220,6 +220,12 @@ public final class MergeController {
         return throttling && progressExpected;
     }
 
+    /** Whether garbage has reached the mark from which a merge should run at full speed. */
+    public boolean isBehind() {
+        Level level = level();
+        return throttling() || level.garbage >= level.marks.full();
+    }
+
     /** The most recent wait of a group in nanoseconds, or 0 if throttling has ended. */
     public long lastWaitNanos() {
         return progressExpected ? lastWaitNanos : 0;
@@ -292,6 +298,11 @@ public final class MergeController {
                 rateDue = Math.max(rateDue, clock.nanos() - RECENT_NANOS) + (long) (bytes * nanosPerMergedByte);
                 pause();
             }
+        }
+
+        /** Records that the round has been waiting, which does not count as work. */
+        public void resumed() {
+            workingSince = clock.nanos();
         }
 
         private void pause() {

@@ -5,11 +5,13 @@ import io.stave.FormatVersionException;
 import io.stave.StaveException;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.RecoverableErrors.Work;
+import io.stave.engine.common.SharedHeap;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.format.hint.HintBuffer;
 import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.hint.HintSorter;
 import io.stave.engine.format.hint.HintWriter;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.RecordCursor;
@@ -131,8 +133,18 @@ public final class HintProducer {
     void make(ListedSegment sealed, long bytes) {
         try (HintBuffer noted = take(sealed.id())) {
             long records = sealed.maxSequence() - sealed.minSequence() + 1; // sequences in the log are consecutive
-            attempt(() -> space.writeHint(sealed.id(), bytes, false, () -> builder.buildOfLog(sealed, records, noted)));
+            attempt(() -> space.writeHint(sealed.id(), bytes, false, () -> {
+                SharedHeap.Lease heap = awaitHeap(bytes, records);
+                try (heap) {
+                    builder.buildOfLog(sealed, records, noted);
+                }
+            }));
         }
+    }
+
+    /** Waits for the heap to sort a hint. The sorter's arrays grow by doubling. */
+    private static SharedHeap.Lease awaitHeap(long bytes, long records) {
+        return SharedHeap.HINTS.acquire(2 * Math.min(HintSorter.MAX_BYTES, bytes + records * HintSorter.PER_ENTRY));
     }
 
     /** Frees the buffer of a dropped segment. */
@@ -189,11 +201,12 @@ public final class HintProducer {
         ListedSegment segment = next.listed();
         try {
             long bytes = next.segment().hint().pendingBytes();
-            space.writeHint(
-                    segment.id(),
-                    bytes,
-                    true,
-                    () -> namesToForce |= builder.build(segment, next.records(), () -> ended));
+            space.writeHint(segment.id(), bytes, true, () -> {
+                SharedHeap.Lease heap = awaitHeap(bytes, next.records());
+                try (heap) {
+                    namesToForce |= builder.build(segment, next.records(), () -> ended);
+                }
+            });
         } catch (ForceFailedException e) {
             throw e;
         } catch (IOException e) {

@@ -23,6 +23,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.agrona.collections.IntHashSet;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +52,7 @@ final class MergeJob {
     private static final int MAX_BATCH_OUTPUTS = 4;
 
     private final MergeContext context;
+    private final Consumer<HintBatch> betweenBatches;
     private final List<Segment> inputs;
     private final MergeProgress progress;
     private final TombstoneRule rule;
@@ -98,8 +100,15 @@ final class MergeJob {
      *
      * @param live all segments of the store
      * @param segmentLength the target length of a new segment, in bytes
+     * @param betweenBatches receives the empty batch, and may free it and wait
      */
-    MergeJob(MergeContext context, List<Segment> inputs, List<Segment> live, long segmentLength) {
+    MergeJob(
+            MergeContext context,
+            List<Segment> inputs,
+            List<Segment> live,
+            long segmentLength,
+            Consumer<HintBatch> betweenBatches) {
+        this.betweenBatches = betweenBatches;
         this.context = context;
         this.inputs = List.copyOf(inputs);
         this.progress = new MergeProgress(context);
@@ -171,6 +180,7 @@ final class MergeJob {
                 output.endBatch(unselectedBytes);
             }
             batch.clear();
+            betweenBatches.accept(batch);
         }
     }
 

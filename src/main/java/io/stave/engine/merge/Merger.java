@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import io.stave.DiskRoom.Level;
 import io.stave.MergePlan;
 import io.stave.MergeReport;
 import io.stave.SegmentStats;
@@ -10,6 +11,7 @@ import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.Counters;
 import io.stave.engine.common.Failures;
 import io.stave.engine.common.RecoverableErrors.Work;
+import io.stave.engine.common.SharedHeap;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.MergeController;
@@ -225,6 +227,19 @@ public final class Merger {
         return closed || merging.hasQueuedThreads();
     }
 
+    /** Whether a caller or a writer waits for a round that has no heap yet, or soon will. Throws if it is cancelled. */
+    private boolean isUrgent(Priority priority) {
+        ensureOpen();
+        try {
+            return priority == Priority.FOREGROUND
+                    || awaited()
+                    || controller.isBehind()
+                    || space.pressure() != Level.AMPLE;
+        } catch (IOException e) {
+            return true; // the round will report it
+        }
+    }
+
     /** Ends a round. If space is low, waits for its inputs to be deleted before the next round starts. */
     private void settle() {
         if (space.tight()) {
@@ -252,6 +267,9 @@ public final class Merger {
     @SuppressWarnings("LockNotBeforeTry") // the lock is taken only to wait for its holder
     public void close() {
         closed = true;
+        if (running()) {
+            SharedHeap.MERGES.wake();
+        }
         merging.lock();
         merging.unlock();
     }
@@ -268,13 +286,16 @@ public final class Merger {
         boolean exceeded = false;
         while (!selected.isEmpty()) {
             ensureOpen();
-            try (MergeController.Round pace = controller.begin(selected, priority, this::awaited)) {
+            boolean compress = inputs.compression().compresses();
+            try (RoundHeap heap = RoundHeap.acquire(store, selected, compress, () -> isUrgent(priority));
+                    MergeController.Round pace =
+                            controller.begin(selected, priority, () -> heap.isAwaited() || awaited())) {
                 RoundEncoding encoding = exceeded
                         ? inputs.compression().verbatim(selected)
                         : inputs.compression().encodingFor(selected, remaining, this::ensureOpen);
                 List<Segment> before = List.copyOf(selected);
                 selected.removeAll(inputs.compression().markStandalone(encoding));
-                List<Segment> copies = selected.isEmpty() ? List.of() : attempt(selected, encoding, merged, pace);
+                List<Segment> copies = selected.isEmpty() ? List.of() : attempt(selected, encoding, merged, pace, heap);
                 if (encoding.growth() == RoundEncoding.Growth.VERBATIM) {
                     Stream.concat(before.stream(), copies.stream()).forEach(kept -> merged.notRecoded.add(kept.id()));
                 }
@@ -293,9 +314,13 @@ public final class Merger {
 
     /** Runs a round once, and returns its committed outputs. */
     private List<Segment> attempt(
-            List<Segment> selected, RoundEncoding encoding, MergeCounters merged, MergeController.Round pace)
+            List<Segment> selected,
+            RoundEncoding encoding,
+            MergeCounters merged,
+            MergeController.Round pace,
+            RoundHeap heap)
             throws IOException {
-        MergeJob round = newRound(selected, encoding, pace);
+        MergeJob round = newRound(selected, encoding, pace, heap);
         List<Segment> copies = new ArrayList<>();
         try {
             space.round().begin(selected);
@@ -323,7 +348,8 @@ public final class Merger {
         return copies;
     }
 
-    private MergeJob newRound(List<Segment> selected, RoundEncoding encoding, MergeController.Round pace) {
+    private MergeJob newRound(
+            List<Segment> selected, RoundEncoding encoding, MergeController.Round pace, RoundHeap heap) {
         MergeContext context = new MergeContext(
                 store,
                 keydirUpdater,
@@ -334,9 +360,18 @@ public final class Merger {
                 () -> closed,
                 controller::hasDurableWriters,
                 pace::moved,
-                pace::progress,
+                share -> {
+                    heap.progressed();
+                    pace.progress(share);
+                },
                 logger);
-        return new MergeJob(context, selected, segments.list(), store.sizing().now());
+        return new MergeJob(context, selected, segments.list(), store.sizing().now(), batch -> {
+            if (heap.isTurnOver()) {
+                batch.free();
+                heap.awaitNextTurn();
+                pace.resumed();
+            }
+        });
     }
 
     private void exclude(UnmergeableSegmentException refused, List<Segment> selected, MergeCounters merged) {

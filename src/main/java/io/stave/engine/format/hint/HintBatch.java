@@ -24,10 +24,12 @@ public final class HintBatch {
     private static final int LOW = -8;
     private static final int SEGMENT = -4;
     private static final int PREFIX_LENGTH = -HIGH;
+    private static final int INITIAL_BYTES = 1 << 10;
+    private static final int INITIAL_ENTRIES = 16;
 
     private final HintCursor cursor = new HintCursor();
-    private ByteBuffer entries = HintFormat.allocate(1 << 10);
-    private int[] positions = new int[16];
+    private ByteBuffer entries = HintFormat.allocate(INITIAL_BYTES);
+    private int[] positions = new int[INITIAL_ENTRIES];
     private int end;
     private int count;
 
@@ -111,6 +113,14 @@ public final class HintBatch {
     public void clear() {
         end = 0;
         count = 0;
+    }
+
+    /** Removes all entries and frees their memory. */
+    public void free() {
+        clear();
+        entries = HintFormat.allocate(INITIAL_BYTES);
+        positions = new int[INITIAL_ENTRIES];
+        cursor.set(entries, 0); // it refers to the old buffer
     }
 
     /**
