@@ -6,7 +6,8 @@ import java.util.Objects;
  * A point-in-time reading of the free space on a store's disk.
  *
  * @param level how severely writes are restricted by lack of space
- * @param usableBytes free bytes available to this process, according to the operating system
+ * @param usableBytes free bytes available to this process, according to the operating system. 1 PiB on a file system
+ *     that reports no size
  * @param spareBytes bytes that puts can still use before they fail with {@link StoreFullException}, or 0 if they
  *     already do. Excludes the reserve for merges and deletes. Exceeds {@code usableBytes} while the store's
  *     {@code RESERVE} file is larger than that reserve

@@ -1,6 +1,7 @@
 package io.stave.engine.io;
 
 import java.io.Closeable;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
@@ -39,6 +40,9 @@ public final class RealDirectory implements StoreDirectory {
     /** The attribute that holds a file's number of hard links. */
     private static final String LINKS = "unix:nlink";
 
+    /** The size and the free space of a file system that reports neither, such as ramfs: 1 PiB. */
+    static final long UNLIMITED_BYTES = 1L << 50;
+
     private final Path path;
     private final PinnedDirectory pinned;
     private final MemoryFile memory;
@@ -51,6 +55,9 @@ public final class RealDirectory implements StoreDirectory {
 
     /** The most recently acquired lock, which must still be held for any modification. */
     private volatile @Nullable ProcessLock lock;
+
+    /** Whether the file system has ever reported a size. */
+    private volatile boolean sized;
 
     private volatile boolean closed;
 
@@ -369,11 +376,9 @@ public final class RealDirectory implements StoreDirectory {
     @Override
     public long usableBytes() throws IOException {
         ensureOpen();
-        long usable = pinned.use("", RealDirectory::usableBytesAt);
-        if (usable == 0) {
-            totalBytes(); // 0 can also mean an error, which this call reports
-        }
-        return usable;
+        long usable = pinned.use("", reached -> reached.toFile().getUsableSpace());
+        // 0 can also mean that there is no limit, or an error, which totalBytes reports.
+        return usable == 0 && totalBytes() == UNLIMITED_BYTES && !sized ? UNLIMITED_BYTES : usable;
     }
 
     /** Returns {@code path} if it is a directory, or else its nearest ancestor that is. */
@@ -387,13 +392,15 @@ public final class RealDirectory implements StoreDirectory {
 
     /** Returns the usable space on the volume of {@code path}, or 0 if it is unknown. */
     public static long usableBytesAt(Path path) {
-        return path.toFile().getUsableSpace();
+        File file = path.toFile();
+        return file.getTotalSpace() == 0 && file.isDirectory() ? UNLIMITED_BYTES : file.getUsableSpace();
     }
 
     @Override
     public long freeBytes() throws IOException {
         ensureOpen();
-        return IS_ROOT ? pinned.use("", reached -> reached.toFile().getFreeSpace()) : usableBytes();
+        long free = IS_ROOT ? pinned.use("", reached -> reached.toFile().getFreeSpace()) : 0;
+        return free > 0 ? free : usableBytes();
     }
 
     @Override
@@ -401,10 +408,15 @@ public final class RealDirectory implements StoreDirectory {
         ensureOpen();
         // Avoid FileStore, which looks up the mount and fails if /proc does not list it.
         long total = pinned.use("", reached -> reached.toFile().getTotalSpace());
-        if (total == 0) {
+        if (total > 0) {
+            sized = true;
+            return total;
+        }
+        // The JDK also returns 0 for an error.
+        if (sized || !pinned.use("", Files::isDirectory)) {
             throw new IOException(path + ": the size of its file system is unknown");
         }
-        return total;
+        return UNLIMITED_BYTES;
     }
 
     @Override

@@ -170,7 +170,7 @@ public interface StoreDirectory extends Closeable {
         return usableBytes();
     }
 
-    /** Returns the size of the file system in bytes. */
+    /** Returns the size of the file system in bytes. One that reports no size counts as very large and empty. */
     long totalBytes() throws IOException;
 
     /**
