@@ -24,6 +24,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -193,6 +194,23 @@ class CompressionRequirementsTest {
         assertTrue(open(directory, "read-only", failingToUnpack(readOnly, elsewhere))
                 .contains(readOnly));
         assertEquals("opened", open(directory, "default", failingToUnpack(readOnly, elsewhere)));
+    }
+
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "a loaded library cannot be deleted")
+    void copiesThatKilledProcessesLeftAreDeleted() throws Exception {
+        Path store = Files.createDirectory(directory.resolve("store"));
+        String left = "libzstd-jni-1.5.7-281234567890123456789.so";
+        Path recent = Files.createFile(directory.resolve(left.replace("789", "000")));
+        Path installed = directory.resolve("libzstd-jni-1.5.7-28.so");
+        for (Path file : List.of(store.resolve(left), directory.resolve(left), installed)) {
+            Files.setLastModifiedTime(Files.createFile(file), FileTime.fromMillis(0));
+        }
+        BooleanSupplier elsewhere = () ->
+                store.toFile().list((parent, name) -> name.startsWith("libzstd-jni") && !name.equals(left)).length == 0;
+        assertEquals("opened", open(store, "ZSTD", failingToUnpack("Read-only file system", elsewhere)));
+        assertFalse(Files.exists(store.resolve(left)) || Files.exists(directory.resolve(left)));
+        assertTrue(Files.exists(recent) && Files.exists(installed));
     }
 
     @Test

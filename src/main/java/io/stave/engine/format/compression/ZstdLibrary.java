@@ -4,6 +4,7 @@ import com.github.luben.zstd.util.Native;
 import io.stave.CompressionUnavailableException;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.RealDirectory;
+import io.stave.engine.io.UnpackedLibraries;
 import java.nio.ByteBuffer;
 import java.nio.file.FileSystems;
 import java.nio.file.Path;
@@ -125,6 +126,9 @@ public final class ZstdLibrary {
     private static void load(@Nullable Path store, boolean forRead) {
         String earlier = noSpace;
         try {
+            if (earlier == null) {
+                UnpackedLibraries.deleteLeftovers(temporaryDirectory());
+            }
             // A futile retry would briefly take the last free blocks from concurrent deletes.
             if (earlier != null
                     && !Native.isLoaded()
@@ -155,6 +159,10 @@ public final class ZstdLibrary {
         Path directory = store == null ? null : RealDirectory.nearestExisting(store);
         if (directory == null || isNoSpace(failure) || !mayUse(directory)) {
             throw failure;
+        }
+        // A killed process may have used an ancestor, before the store existed.
+        for (Path used = directory; used != null; used = used.getParent()) {
+            UnpackedLibraries.deleteLeftovers(used);
         }
         try {
             Native.load(directory.toFile());
@@ -195,6 +203,7 @@ public final class ZstdLibrary {
     }
 
     private static boolean tryLoad(Path directory) {
+        UnpackedLibraries.deleteLeftovers(directory);
         try {
             Native.load(directory.toFile());
             return true;
