@@ -205,6 +205,22 @@ class ArchitectureTest {
         assertEquals(Set.of(), users);
     }
 
+    /** On Java 17, the JDK caches the method handles of a generated {@code equals}, and with them the class loader. */
+    @Test
+    void libraryCallsNoGeneratedEqualsOfARecord() {
+        Set<String> calls = classes.that(LIBRARY).stream()
+                .flatMap(type -> type.getMethodCallsFromSelf().stream())
+                .filter(call ->
+                        call.getName().equals("equals") && call.getTargetOwner().isRecord())
+                // The generated method consists of one invokedynamic, and those written by hand use instanceof.
+                .filter(call -> call.getTarget().resolveMember().stream()
+                        .anyMatch(method -> method.getInstanceofChecks().isEmpty()))
+                .map(call -> call.getOriginOwner().getSimpleName() + "."
+                        + call.getOrigin().getName())
+                .collect(toCollection(TreeSet::new));
+        assertEquals(Set.of("ManifestFile.install"), calls, "only assertions may");
+    }
+
     /** Returns the names of the top-level classes that contain such a call. */
     private static Set<String> libraryClassesCalling(String regex) {
         Pattern target = Pattern.compile(regex);

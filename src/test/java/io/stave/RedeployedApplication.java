@@ -6,8 +6,10 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
@@ -34,7 +36,11 @@ public final class RedeployedApplication implements Consumer<Path> {
             }
             store.merge();
             store.checkpoint(directory.resolveSibling("checkpoint"));
+            store.checkpoint(directory.resolveSibling("checkpoint"));
             try (ReadOnlyStave reader = Stave.openReadOnly(directory)) {
+                reader.refresh();
+                store.put(KEY, KEY);
+                store.merge();
                 reader.refresh();
                 reader.get(KEY);
             }
@@ -42,8 +48,19 @@ public final class RedeployedApplication implements Consumer<Path> {
             upload.write(0, ByteBuffer.wrap(KEY));
             upload.write(0, ByteBuffer.wrap(KEY));
             upload.commit();
+            awaitNewStats(store, directory);
+            awaitNewStats(store, directory); // is compared with the first
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        }
+    }
+
+    private static void awaitNewStats(Stave store, Path directory) throws IOException {
+        Path stats = directory.resolve("STATS");
+        Files.deleteIfExists(stats);
+        while (!Files.exists(stats)) {
+            store.get(KEY);
+            LockSupport.parkNanos(10_000_000);
         }
     }
 }

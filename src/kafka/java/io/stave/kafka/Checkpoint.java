@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a state store knows about its data. It is one record in the same log as the data. If a write survives a crash,
@@ -46,6 +48,22 @@ record Checkpoint(
     /** Whether the store has had a changelog, from which it can be restored. */
     boolean logged() {
         return !offsets.isEmpty();
+    }
+
+    /** Written by hand because on Java 17 the generated method leaks the class loader of an undeployed application. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof Checkpoint that
+                && layout.equals(that.layout)
+                && clean == that.clean
+                && streamTime == that.streamTime
+                && offsets.equals(that.offsets)
+                && position.equals(that.position);
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(layout, clean, streamTime, offsets, position);
     }
 
     byte[] encode() {

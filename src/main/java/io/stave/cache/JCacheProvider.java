@@ -49,7 +49,19 @@ public final class JCacheProvider implements CachingProvider {
     private final Map<Name, JCacheManager> managers = new HashMap<>();
     private final ReentrantLock lock = new ReentrantLock();
 
-    private record Name(URI uri, ClassLoader loader) {}
+    private record Name(URI uri, ClassLoader loader) {
+
+        /** Written by hand because on Java 17 the generated method leaks the class loader of an application. */
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Name that && uri.equals(that.uri) && loader.equals(that.loader);
+        }
+
+        @Override
+        public int hashCode() {
+            return 31 * uri.hashCode() + loader.hashCode();
+        }
+    }
 
     /** Creates a provider. Called by {@code Caching}. */
     public JCacheProvider() {}

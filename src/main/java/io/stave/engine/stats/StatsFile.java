@@ -8,7 +8,6 @@ import io.stave.engine.io.WritableFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -42,7 +41,7 @@ public final class StatsFile {
     private long due = System.nanoTime();
     private long lastActivity;
     private int skips;
-    private List<Object> lastValues = List.of();
+    private String lastValues = "";
 
     /**
      * Creates an instance that writes nothing until {@link #update}.
@@ -96,12 +95,12 @@ public final class StatsFile {
     }
 
     private void replace(Stats stats) throws IOException {
-        List<Object> latest = StatsText.values(stats);
+        String latest = StatsText.values(stats);
         if (latest.equals(lastValues)) {
             skips = IDLE_UPDATES - 1;
             return;
         }
-        byte[] bytes = StatsText.of(stats).getBytes(StandardCharsets.UTF_8);
+        byte[] bytes = StatsText.of(stats, latest).getBytes(StandardCharsets.UTF_8);
         if (!room.test(bytes.length)) {
             throw new NoSpaceException(NAME, "the remaining space is reserved for merges and deletes");
         }

@@ -4,7 +4,6 @@ import io.stave.SegmentStats;
 import io.stave.Stats;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.RecordComponent;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -40,19 +39,25 @@ final class StatsText {
 
     private StatsText() {}
 
-    static String of(Stats stats) {
-        StringBuilder text = new StringBuilder(4096).append(HEADER).append('\n');
-        append(text, "", stats);
-        return text.append(TRAILER).append('\n').toString();
+    /** Returns the file's content, given the {@link #values} of {@code stats}. */
+    static String of(Stats stats, String values) {
+        StringBuilder text =
+                new StringBuilder(values.length() + 128).append(HEADER).append('\n');
+        append(text, "time", stats.time());
+        append(text, "uptimeNanos", stats.uptimeNanos());
+        return text.append(values).append(TRAILER).append('\n').toString();
     }
 
-    /** Returns all values except the timestamps, for detecting changes. */
-    static List<Object> values(Stats stats) {
-        List<Object> values = new ArrayList<>(COMPARED.size());
+    /**
+     * Returns all values except the timestamps, for detecting changes. They are text, because comparing records leaks
+     * the class loader on Java 17.
+     */
+    static String values(Stats stats) {
+        StringBuilder text = new StringBuilder(4096);
         for (RecordComponent component : COMPARED) {
-            values.add(value(component, stats));
+            append(text, component.getName(), value(component, stats));
         }
-        return values;
+        return text.toString();
     }
 
     private static void append(StringBuilder text, String prefix, Record metrics) {

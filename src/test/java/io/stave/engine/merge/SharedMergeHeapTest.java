@@ -90,7 +90,7 @@ class SharedMergeHeapTest {
         static void concurrentMergesFit(Path path) throws Exception {
             Path original = fill(path.resolve("original"));
             List<Stave> stores = new ArrayList<>();
-            for (int i = 0; i < 8; i++) {
+            for (int i = 0; i < 14; i++) {
                 stores.add(Stave.open(copy(original, "copy" + i), MANUAL));
                 stores.get(i).stats(); // waits for the keydir
             }
@@ -104,7 +104,7 @@ class SharedMergeHeapTest {
 
         static void pacedMergeDelaysNoOtherStore(Path path) throws Exception {
             Path original = fill(path.resolve("original"));
-            MergePolicy slow = MergePolicy.automatic().bytesPerSecond(1024);
+            MergePolicy slow = MergePolicy.automatic().deadBytes(1 << 20).bytesPerSecond(1024);
             try (Stave paced = Stave.open(copy(original, "paced"), MANUAL.mergePolicy(slow))) {
                 Background.await(() -> paced.stats().merges().running());
                 fill(path.resolve("other"));

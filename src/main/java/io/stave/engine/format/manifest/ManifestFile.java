@@ -91,8 +91,10 @@ public final class ManifestFile {
             ByteBuffer header = FileHeader.read(file, ManifestFormat.MAGIC, ManifestFormat.VERSION);
             long generation = FileHeader.id(header);
             FileHeader.verifyIdentity(header, NAME, manifest.storeId(), generation);
+            // By their encodings, because comparing records leaks the class loader on Java 17.
             return generation == manifest.generation()
-                    && ManifestFormat.decode(readBytes(file, NAME), NAME).equals(manifest);
+                    && ManifestFormat.encode(ManifestFormat.decode(readBytes(file, NAME), NAME))
+                            .equals(ManifestFormat.encode(manifest));
         }
     }
 

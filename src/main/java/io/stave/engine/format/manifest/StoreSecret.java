@@ -2,6 +2,7 @@ package io.stave.engine.format.manifest;
 
 import io.stave.engine.keydir.KeyHash;
 import java.security.SecureRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The 128-bit random key of a store's fingerprint hash, which prevents clients from crafting colliding keys. It never
@@ -20,6 +21,17 @@ public record StoreSecret(long first, long second) {
     /** Returns the fingerprint hash with this key. */
     public KeyHash hash() {
         return new KeyHash(first, second);
+    }
+
+    /** Written by hand because on Java 17 the generated method leaks the class loader of an undeployed application. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof StoreSecret that && first == that.first && second == that.second;
+    }
+
+    @Override
+    public int hashCode() {
+        return Long.hashCode(first ^ second);
     }
 
     @Override
