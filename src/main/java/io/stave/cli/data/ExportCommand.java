@@ -4,21 +4,27 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.stave.BlobReader;
 import io.stave.CorruptionException;
 import io.stave.ReadOnlyStave;
+import io.stave.StoreIOException;
 import io.stave.StoredRecord;
+import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.common.Json;
+import io.stave.cli.common.OutputFile;
 import io.stave.cli.common.ReportingVisitor;
 import io.stave.cli.common.SpaceOption;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
+import io.stave.cli.terminal.Text;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -34,9 +40,11 @@ import picocli.CommandLine.Parameters;
                     + " and 'expires' for entries that expire. Values of more than 16 MiB are always in base64;"
                     + " versions are not exported. The last line is the number of entries, so that"
                     + " 'stave import' can detect truncation. The export is a point-in-time snapshot,"
-                    + " even while another process writes; it fails if a value of more than 16 MiB is"
-                    + " replaced meanwhile. Damaged records are reported on standard error and skipped; the exit"
-                    + " code is then 3.",
+                    + " even while another process writes, except for large values that are replaced or deleted"
+                    + " meanwhile: those keys are exported in their later state, and named on standard error.",
+            "",
+            "FILE is replaced only once the export is complete. Damaged records are reported on standard error and"
+                    + " skipped; the exit code is then 3, and if FILE exists, the export goes to FILE.incomplete.",
             "",
             "With --space, writes only that key space, with keys relative to it, but still reads the whole store.",
             ""
@@ -75,8 +83,26 @@ public final class ExportCommand extends StoreCommand {
 
     @Override
     protected int run(ProgressReporter progress) throws IOException {
-        try (ReadOnlyStave store = openReadOnly(progress);
-                OutputStream out = open();
+        try (ReadOnlyStave store = openReadOnly(progress)) {
+            if (file == null || file.equals(STANDARD_STREAM)) {
+                return export(store, terminal.bytesOut(), progress);
+            }
+            try (OutputFile out = OutputFile.open(file)) {
+                int code = export(store, out.stream(), progress);
+                if (code != ExitCode.OK && out.replacesContent()) {
+                    // The previous export may have the only copy of the damaged values.
+                    note(file + " is unchanged; the intact entries are in " + out.commitWithSuffix(".incomplete"));
+                } else {
+                    out.commit();
+                }
+                return code;
+            }
+        }
+    }
+
+    private int export(ReadOnlyStave store, OutputStream to, ProgressReporter progress) throws IOException {
+        // The JSON generator's buffer is small, and standard output flushes on every write.
+        try (OutputStream out = new BufferedOutputStream(to, BUFFER_SIZE);
                 JsonGenerator json = Json.FACTORY.createGenerator(out)) {
             json.setRootValueSeparator(null);
             progress.begin("exporting");
@@ -89,6 +115,8 @@ public final class ExportCommand extends StoreCommand {
                 }
             });
             store.walk(writing);
+            progress.close();
+            writing.writeReplaced();
             writing.line(() -> json.writeNumberField("entries", writing.entries));
             return writing.exitCode();
         } catch (UncheckedIOException e) {
@@ -96,10 +124,8 @@ public final class ExportCommand extends StoreCommand {
         }
     }
 
-    private OutputStream open() throws IOException {
-        // The JSON generator's buffer is small, and standard output flushes on every write.
-        boolean standard = file == null || file.equals(STANDARD_STREAM);
-        return new BufferedOutputStream(standard ? terminal.bytesOut() : Files.newOutputStream(file), BUFFER_SIZE);
+    private void note(String text) {
+        terminal.err().println("stave: " + Text.safe(text));
     }
 
     private interface Fields {
@@ -112,6 +138,10 @@ public final class ExportCommand extends StoreCommand {
         private final JsonGenerator json;
         private final ProgressReporter progress;
         private final long total;
+
+        /** The keys whose blob the writer has deleted since the export began. */
+        private final List<byte[]> replaced = new ArrayList<>();
+
         private long done;
         private long entries;
 
@@ -138,32 +168,58 @@ public final class ExportCommand extends StoreCommand {
             if (record.fate() != StoredRecord.Fate.LIVE || !space.contains(record.key())) {
                 return;
             }
-            entries++;
             try {
-                if (LargeValues.isLarge(record.valueLength())) {
-                    writeLarge(record);
+                if (record.inBlob()) {
+                    try (BlobReader value = store.openReader(record.key())) {
+                        write(record.key(), value);
+                    }
                 } else {
-                    byte[] value = record.value();
-                    line(() -> EntryJson.write(json, space.relative(record.key()), value, record.expiry()));
+                    write(record.key(), record.value(), record.expiry());
                 }
             } catch (CorruptionException e) {
-                entries--;
                 damaged(e, record.valueLength());
+            } catch (StoreIOException e) {
+                if (!LargeValues.isGone(e)) {
+                    throw e;
+                }
+                replaced.add(record.key());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
         }
 
-        /** Reads the value twice, so that a corrupt value is skipped entirely rather than written in part. */
-        private void writeLarge(StoredRecord record) throws IOException {
-            byte[] key = record.key();
-            try (BlobReader value = store.openReader(key)) {
-                if (value == null) {
-                    entries--; // expired in the meantime
-                    return;
+        /** Writes the current values of the replaced keys. That takes a refresh, which has to wait for the walk. */
+        void writeReplaced() throws IOException {
+            for (byte[] key : replaced) {
+                String name = "the key " + ByteEncoding.AUTO.show(space.relative(key));
+                try (BlobReader value = LargeValues.open(store, key)) {
+                    write(key, value);
+                    note(name
+                            + (value == null
+                                    ? " was deleted during the export, and is left out"
+                                    : " was replaced during the export, and has its newer value"));
+                } catch (CorruptionException e) {
+                    report(e, name);
                 }
+            }
+        }
+
+        private void write(byte[] key, byte[] value, @Nullable Instant expiry) throws IOException {
+            line(() -> EntryJson.write(json, space.relative(key), value, expiry));
+            entries++;
+        }
+
+        /** Reads a large value twice, so that a corrupt one is skipped entirely rather than written in part. */
+        private void write(byte[] key, @Nullable BlobReader value) throws IOException {
+            if (value == null) {
+                return; // expired or deleted in the meantime
+            }
+            if (LargeValues.isLarge(value.size())) {
                 LargeValues.verify(value.stream());
                 writeVerified(space.relative(key), value.position(0));
+                entries++;
+            } else {
+                write(key, value.stream().readAllBytes(), value.expiry());
             }
         }
 

@@ -35,20 +35,33 @@ final class LargeValues {
      * deletes the old blob file slightly before the new value becomes visible, so this retries.
      */
     static @Nullable BlobReader open(ReadOnlyStave store, byte[] key) {
-        long begun = System.nanoTime();
+        long begun = 0;
+        String missing = null;
         while (true) {
             try {
                 return store.openReader(key);
             } catch (StoreIOException e) {
+                // The timeout is for one file, which the message names: a busy writer may replace the value again.
+                if (!String.valueOf(e.getMessage()).equals(missing)) {
+                    missing = String.valueOf(e.getMessage());
+                    begun = System.nanoTime();
+                }
+                if (System.nanoTime() - begun > TIMEOUT_NANOS) {
+                    throw e;
+                }
                 if (!store.refresh()) {
-                    boolean gone = e.getCause() instanceof NoSuchFileException;
-                    if (!gone || System.nanoTime() - begun > TIMEOUT_NANOS) {
+                    if (!isGone(e)) {
                         throw e;
                     }
                     LockSupport.parkNanos(RETRY_DELAY_NANOS);
                 }
             }
         }
+    }
+
+    /** Whether a read has failed because the value's blob no longer exists. */
+    static boolean isGone(StoreIOException failure) {
+        return failure.getCause() instanceof NoSuchFileException;
     }
 
     static void copy(InputStream from, OutputStream to) throws IOException {

@@ -1,6 +1,7 @@
 package io.stave.cli.report;
 
 import io.stave.cli.common.BytesOptions;
+import io.stave.cli.common.OutputFile;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.inspect.StoreFindings;
 import io.stave.cli.inspect.StoreInspector;
@@ -9,7 +10,6 @@ import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Units;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +49,10 @@ public final class ReportCommand extends StoreCommand {
         progress.begin("opening " + store());
         StoreFindings found = new StoreInspector(store(), bytes.form(), biggest, false, progress).find();
         byte[] page = HtmlReport.of(found, bytes.form()).getBytes(StandardCharsets.UTF_8);
-        Files.write(target, page);
+        try (OutputFile out = OutputFile.open(target)) {
+            out.stream().write(page);
+            out.commit();
+        }
         progress.close();
         terminal.out().println("wrote " + target + ", " + Units.bytes(page.length));
         return found.exitCode();

@@ -1,0 +1,187 @@
+package io.stave.cli.common;
+
+import io.stave.engine.io.DurableFiles;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A file that a command writes. The content goes to a temporary file, which replaces the target in {@link #commit}, so
+ * a failure leaves the target as it was. Pipes, devices and file descriptors are written directly.
+ */
+public final class OutputFile implements Closeable {
+
+    /** The limit of Linux. Opening a longer chain reports the loop. */
+    private static final int MAX_LINKS = 40;
+
+    /** Where {@code /dev/stdout} leads. A descriptor would keep referring to a file that was replaced. */
+    private static final Pattern DESCRIPTORS = Pattern.compile("/dev/fd|/proc/.+/fd");
+
+    private final Path target;
+    private final @Nullable Path temporary;
+    private final OutputStream out;
+
+    private OutputFile(Path target, @Nullable Path temporary, OutputStream out) {
+        this.target = target;
+        this.temporary = temporary;
+        this.out = out;
+    }
+
+    /** Starts writing a file. If it is a symbolic link, the link stays and its target is replaced. */
+    public static OutputFile open(Path file) throws IOException {
+        Path target = replaceable(file);
+        if (target == null) {
+            return new OutputFile(file, null, Files.newOutputStream(file));
+        }
+        if (Files.exists(target) && !Files.isWritable(target)) {
+            throw new AccessDeniedException(file.toString());
+        }
+        Path temporary = createTemporary(target);
+        temporary.toFile().deleteOnExit(); // for Ctrl-C
+        return new OutputFile(target, temporary, Files.newOutputStream(temporary));
+    }
+
+    /** Follows links to a regular file or an unused name. Returns null if they lead to anything else. */
+    private static @Nullable Path replaceable(Path file) throws IOException {
+        Path at = file;
+        for (int links = 0; links < MAX_LINKS; links++) {
+            Path parent = at.toAbsolutePath().getParent();
+            if (parent == null
+                    || !Files.isDirectory(parent)
+                    || DESCRIPTORS.matcher(parent.toRealPath().toString()).matches()) {
+                return null;
+            }
+            if (!Files.isSymbolicLink(at)) {
+                return Files.isRegularFile(at) || Files.notExists(at) ? at : null;
+            }
+            at = at.resolveSibling(Files.readSymbolicLink(at));
+        }
+        return null;
+    }
+
+    private static Path createTemporary(Path target) throws IOException {
+        Path sibling = target.resolveSibling(".stave-" + UUID.randomUUID() + ".tmp");
+        boolean exists = Files.exists(target);
+        try {
+            // Private until it gets the target's permissions, which may be stricter than the default.
+            return exists && Files.getFileAttributeView(target, PosixFileAttributeView.class) != null
+                    ? Files.createFile(
+                            sibling, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))
+                    : Files.createFile(sibling);
+        } catch (FileSystemException e) {
+            if (exists && !Files.isWritable(target.toAbsolutePath().resolveSibling("."))) {
+                return Files.createTempFile("stave-", ".tmp");
+            }
+            // The user knows only the target's name.
+            throw e instanceof AccessDeniedException
+                    ? new AccessDeniedException(target.toString())
+                    : new FileSystemException(target.toString(), null, e.getReason());
+        }
+    }
+
+    /** Returns the unbuffered stream for the content. */
+    public OutputStream stream() {
+        return out;
+    }
+
+    /** Whether {@link #commit} would discard earlier content. */
+    public boolean replacesContent() throws IOException {
+        return temporary != null && Files.exists(target) && Files.size(target) > 0;
+    }
+
+    /** Fsyncs the content, and makes it the target's. */
+    public void commit() throws IOException {
+        Path unused = commitWithSuffix("");
+    }
+
+    /** Like {@link #commit}, but appends a suffix to the target's name. Returns the resulting path. */
+    public Path commitWithSuffix(String suffix) throws IOException {
+        out.close();
+        if (temporary == null) {
+            return target;
+        }
+        Path destination = target.resolveSibling(target.getFileName() + suffix);
+        DurableFiles.sync(temporary);
+        if (!copyAttributes(temporary) || !rename(temporary, destination)) {
+            overwrite(temporary, destination);
+        }
+        return destination;
+    }
+
+    /** This can fail after the old content is gone, so the new content is then kept. */
+    private static void overwrite(Path from, Path to) throws IOException {
+        try {
+            try (InputStream in = Files.newInputStream(from);
+                    OutputStream inPlace = Files.newOutputStream(to)) {
+                long unused = in.transferTo(inPlace);
+            }
+            DurableFiles.sync(to);
+        } catch (IOException e) {
+            Path kept = Files.move(from, from.resolveSibling(from.getFileName() + ".complete"));
+            throw new IOException("cannot write " + to + " (" + e.getMessage() + "); its new content is in " + kept, e);
+        }
+    }
+
+    /** Returns false if a replacement would change who may access the target. */
+    private boolean copyAttributes(Path to) throws IOException {
+        PosixFileAttributeView view = Files.getFileAttributeView(to, PosixFileAttributeView.class);
+        if (view == null || !Files.exists(target)) {
+            return true;
+        }
+        PosixFileAttributes wanted = Files.readAttributes(target, PosixFileAttributes.class);
+        PosixFileAttributes found = view.readAttributes();
+        try {
+            if (!found.owner().equals(wanted.owner())) {
+                view.setOwner(wanted.owner());
+            }
+            if (!found.group().equals(wanted.group())) {
+                view.setGroup(wanted.group());
+            }
+            if (!found.permissions().equals(wanted.permissions())) {
+                view.setPermissions(wanted.permissions());
+            }
+            return true;
+        } catch (FileSystemException e) {
+            return false;
+        }
+    }
+
+    /** Returns false if the name cannot be replaced: its directory is read-only, or the file is a mount point. */
+    private static boolean rename(Path from, Path to) throws IOException {
+        try {
+            DurableFiles.rename(from, to);
+            return true;
+        } catch (FileSystemException e) {
+            if (Files.exists(from)) {
+                return false;
+            }
+            if (e instanceof AccessDeniedException) {
+                return true; // A directory that is writable but not readable cannot be opened for an fsync.
+            }
+            throw e;
+        }
+    }
+
+    /** Discards the content unless it was committed. */
+    @Override
+    public void close() throws IOException {
+        try {
+            out.close();
+        } finally {
+            if (temporary != null) {
+                Files.deleteIfExists(temporary);
+            }
+        }
+    }
+}
