@@ -64,6 +64,19 @@ public abstract class FormatOption {
         }
     }
 
+    /** Throws a usage error if a type is named and its codec could not read these bytes, once they are stored. */
+    public final void requireReadable(byte[] data) {
+        if (type() instanceof TypedFormat typed && !typed.isReadable(data)) {
+            throw usage("invalid " + noun + ": these bytes are not of type " + typed + "; to store them anyway, omit --"
+                    + noun + "-type");
+        }
+        if (type() == ByteEncoding.AUTO && ByteEncoding.text(data) == null) { // the format of the type string
+            throw usage("invalid " + noun
+                    + ": '0x' and hexadecimal digits stand for bytes, and these are not a UTF-8 string; to store the text itself, pass --utf8 instead of --"
+                    + noun + "-type");
+        }
+    }
+
     /** Explains on standard error why some of the output was raw bytes, if any was. */
     public final void reportMismatches(Terminal terminal) {
         if (mismatches > 0) {

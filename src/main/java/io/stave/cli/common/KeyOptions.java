@@ -91,6 +91,13 @@ public final class KeyOptions extends FormatOption {
             String key = copied.group(2) != null ? copied.group(2) : copied.group(3);
             return shown + "\nfor a key space, pass --space='" + copied.group(1) + "' and '" + key + "'";
         }
+        byte[] literal = space.stored(ByteEncoding.UTF8.parse(text));
+        if (format() == ByteEncoding.AUTO
+                && text.startsWith("0x")
+                && literal.length <= Stave.MAX_KEY_LENGTH
+                && store.contains(literal)) {
+            return described + "\nit exists as text: pass --utf8" + (isTyped() ? " instead of --key-type" : "");
+        }
         String existing = existingType(text, store);
         if (existing != null) {
             return described + "\nit exists with --key-type=" + existing;

@@ -80,6 +80,11 @@ public final class TypedFormat implements BytesFormat {
         return shown.toString();
     }
 
+    /** Whether the codecs can decode these bytes. */
+    boolean isReadable(byte[] bytes) {
+        return read(bytes) != null;
+    }
+
     @Override
     public byte[] parse(String text) {
         return parse(text, types.size());
@@ -126,6 +131,11 @@ public final class TypedFormat implements BytesFormat {
 
     /** Returns null unless the bytes are exactly what the codecs would write; a NaN has other encodings too. */
     private @Nullable List<Object> decode(byte[] bytes) {
+        List<Object> values = read(bytes);
+        return values != null && Arrays.equals(encode(values), bytes) ? values : null;
+    }
+
+    private @Nullable List<Object> read(byte[] bytes) {
         List<Object> values = new ArrayList<>();
         try {
             if (isTuple()) {
@@ -140,7 +150,7 @@ public final class TypedFormat implements BytesFormat {
         } catch (IllegalArgumentException e) {
             return null;
         }
-        return Arrays.equals(encode(values), bytes) ? values : null;
+        return values;
     }
 
     private record Link(Object value, Object rest) {}

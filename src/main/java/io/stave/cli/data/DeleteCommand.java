@@ -61,7 +61,7 @@ public final class DeleteCommand extends StoreCommand {
         boolean one = key != null;
         byte[] stored = one ? keys.space().stored(keys.parse(given)) : keys.storedPrefix(given);
         // An empty prefix is probably an unset shell variable, and would delete everything.
-        if (keys.space().relative(stored).length == 0 || stored.length > Stave.MAX_KEY_LENGTH) {
+        if ((one ? stored : keys.space().relative(stored)).length == 0 || stored.length > Stave.MAX_KEY_LENGTH) {
             throw usage("a key or prefix must be 1 to " + Stave.MAX_KEY_LENGTH + " bytes");
         }
         try (Stave store = openForWriting(false, progress)) {

@@ -70,6 +70,7 @@ public final class PutCommand extends KeyCommand {
     @Override
     protected int run(ProgressReporter progress) throws IOException {
         byte[] key = key();
+        keys.requireReadable(keys.space().relative(key));
         WriteOptions how = writeOptions();
         if (value != null && file != null) {
             throw usage("give either a value or --file");
@@ -78,7 +79,7 @@ public final class PutCommand extends KeyCommand {
             throw usage(file + " is a directory");
         }
         if (value != null) {
-            put(key, values.parse(value), InputStream.nullInputStream(), how, progress);
+            put(key, parseValue(value), InputStream.nullInputStream(), how, progress);
         } else {
             try (InputStream in = file == null ? Terminal.in() : Files.newInputStream(file)) {
                 // Read small values before locking the store: the command that produces them may need the lock.
@@ -96,7 +97,13 @@ public final class PutCommand extends KeyCommand {
             throw usage("with --value-type, the input must be UTF-8 text of at most "
                     + Units.bytes(Stave.MAX_VALUE_LENGTH));
         }
-        return values.parse(text.replaceFirst("\\r?\\n\\z", ""));
+        return parseValue(text.replaceFirst("\\r?\\n\\z", ""));
+    }
+
+    private byte[] parseValue(String text) {
+        byte[] bytes = values.parse(text);
+        values.requireReadable(bytes);
+        return bytes;
     }
 
     /** Puts a value that consists of {@code begin} followed by the rest of the stream. */
