@@ -6,6 +6,7 @@ import io.stave.ChangesLostException;
 import io.stave.ReadOnlyStave;
 import io.stave.cli.common.BytesOptions;
 import io.stave.cli.common.CommandException;
+import io.stave.cli.common.Durations;
 import io.stave.cli.common.KeyOptions;
 import io.stave.cli.common.RangeOptions;
 import io.stave.cli.common.StoreCommand;
@@ -13,6 +14,7 @@ import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -48,8 +50,11 @@ public final class ChangesCommand extends StoreCommand {
     @Option(names = "--after", paramLabel = "VERSION", description = "Start after this version.")
     private @Nullable Long after;
 
-    @Option(names = "--idle", paramLabel = "SECONDS", description = "Exit after this many seconds without a change.")
-    private @Nullable Long idle;
+    @Option(
+            names = "--idle",
+            paramLabel = "TIME",
+            description = "Exit after this long without a change, such as 500ms or 90s. A plain number is seconds.")
+    private @Nullable String idle;
 
     public ChangesCommand(Terminal terminal) {
         super(terminal);
@@ -58,11 +63,12 @@ public final class ChangesCommand extends StoreCommand {
     @Override
     protected int run(ProgressReporter progress) {
         byte[] first = keys.storedPrefix(prefix);
+        Duration wait = idleTimeout();
         try (ReadOnlyStave store = openReadOnly(progress);
                 Changes.Cursor changes =
                         store.changes(first).keysOnly().after(after == null ? store.version() : after)) {
             progress.close();
-            Duration wait = idle == null ? Duration.ofDays(1) : Duration.ofSeconds(idle);
+
             boolean read = true;
             while (read) {
                 Change change = changes.next(wait);
@@ -75,6 +81,14 @@ public final class ChangesCommand extends StoreCommand {
             return ExitCode.OK;
         } catch (ChangesLostException e) {
             throw new CommandException(ExitCode.FAILED, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private Duration idleTimeout() {
+        try {
+            return idle == null ? Duration.ofDays(1) : Durations.parse(idle, ChronoUnit.SECONDS);
+        } catch (IllegalArgumentException e) {
+            throw usage("--idle: " + e.getMessage());
         }
     }
 

@@ -9,6 +9,7 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.ServiceException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.function.Function;
 
 /** Parses option values. Errors name the option. */
@@ -24,6 +25,11 @@ final class OptionValues {
 
     static Duration time(String option, String text) {
         return read(option, text, Durations::parse);
+    }
+
+    /** Parses a time that may be zero, or a plain number of milliseconds. */
+    static Duration millis(String option, String text) {
+        return read(option, text, time -> Durations.parse(time, ChronoUnit.MILLIS));
     }
 
     static long size(String option, String text) {

@@ -143,10 +143,10 @@ public final class ServeCommand implements Callable<Integer> {
 
     @Option(
             names = "--slow-millis",
-            paramLabel = "MS",
+            paramLabel = "TIME",
             defaultValue = "100",
-            description = "Log requests slower than this. Default: 100.")
-    private int slowMillis;
+            description = "Log requests slower than this. A plain number is milliseconds. Default: 100.")
+    private String slowMillis = "100";
 
     @Option(
             names = "--rate",
@@ -323,7 +323,7 @@ public final class ServeCommand implements Callable<Integer> {
                     ExitCode.USAGE,
                     "HTTP and the Redis protocol need different ports, but both were given " + httpPort);
         }
-        if (maxConnections < 1 || slowMillis < 0) {
+        if (maxConnections < 1 || slowThreshold().isNegative()) {
             throw new CommandException(
                     ExitCode.USAGE, "--max-connections must be at least 1, and --slow-millis at least 0");
         }
@@ -354,7 +354,7 @@ public final class ServeCommand implements Callable<Integer> {
                 allowed,
                 insecure,
                 maxConnections,
-                Duration.ofMillis(slowMillis),
+                slowThreshold(),
                 perSecond,
                 bytes,
                 join,
@@ -405,5 +405,9 @@ public final class ServeCommand implements Callable<Integer> {
                 curl + url,
                 redisCli + " get hello",
                 "Or open " + console + " in a browser.");
+    }
+
+    private Duration slowThreshold() {
+        return OptionValues.millis("--slow-millis", slowMillis);
     }
 }

@@ -23,6 +23,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -161,6 +162,15 @@ class SettingsTest {
     void kubernetesServiceVariablesAreIgnored() {
         assertEquals(
                 7379, settings(Map.of("STAVE_HTTP_PORT", "tcp://10.0.0.1:80")).httpPort());
+    }
+
+    @Test
+    void slowThresholdTakesAUnitOrMilliseconds() {
+        for (String time : List.of("2000", "2s")) {
+            assertEquals(
+                    Duration.ofSeconds(2),
+                    settings(Map.of(), "--slow-millis=" + time).slow());
+        }
     }
 
     @Test
