@@ -359,4 +359,13 @@ class ImportTest {
             assertEquals(List.of("{\"key\":\"a\",\"value\":\"1\"}"), entries());
         }
     }
+
+    @Test
+    void commentAboveJsonIsReportedWithItsLine() throws IOException {
+        for (String json : List.of("{\"key\":\"a\",\"value\":\"b\"}\n", "[\n{\"key\":\"a\",\"value\":\"b\"}]")) {
+            CommandResult run = load("\n# users\n" + json);
+            assertEquals(1, run.code());
+            assertTrue(run.err().contains("line 2 is") && run.err().contains("above line 3"), run.err());
+        }
+    }
 }

@@ -23,6 +23,9 @@ final class CsvEntries {
     /** Horizontal rules and row counts, as printed by database clients. */
     private static final Pattern DECORATION = Pattern.compile("[-+=: ]*---[-+=: ]*|\\(\\d+ rows?\\)");
 
+    /** The start of an object, or of an array of objects. */
+    private static final Pattern JSON = Pattern.compile("\\s*(\\[\\s*)?(\\{\\s*(\"|$)|\\[\\s*$)");
+
     private final TextInput input;
     private final EntryBuilder entry;
     private char separator = ',';
@@ -41,6 +44,7 @@ final class CsvEntries {
     int findHeader() throws IOException {
         String first = "";
         int above = 0;
+        long firstJson = 0;
         for (String line = input.nextLine(); line != null && above < MAX_TITLE_LINES; line = input.nextLine()) {
             if (line.isBlank()) {
                 continue;
@@ -50,10 +54,19 @@ final class CsvEntries {
                 return above;
             }
             first = above == 0 ? "line " + input.line() + " is: " + EntryBuilder.excerpt(line) : first;
+            if (firstJson == 0 && JSON.matcher(line).lookingAt()) {
+                firstJson = input.line();
+            }
             above++;
         }
         if (above == 0) {
             return 0; // an empty file has no entries
+        }
+        if (firstJson > 0) {
+            throw new CommandException(
+                    ExitCode.FAILED,
+                    "JSON allows no comment or title, but " + first + "\nRemove the text above line " + firstJson
+                            + ", where the JSON begins.");
         }
         throw new CommandException(
                 ExitCode.FAILED,

@@ -3,6 +3,7 @@ package io.stave.cli.terminal;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class TextTest {
@@ -40,5 +41,18 @@ class TextTest {
             String shorter = Text.shorten(faces, width, GLYPHS);
             assertFalse(Text.safe(shorter).contains("\\u"), shorter);
         }
+    }
+
+    @Test
+    void formatCharactersAreKeptOnlyWithinEmojiAndWords() {
+        String programmer = "\uD83D\uDC69\u200D\uD83D\uDCBB";
+        String persian = "\u0645\u06CC\u200C\u0631\u0648\u0645";
+        String wales = new String(new int[] {0x1F3F4, 0xE0067, 0xE0062, 0xE0077, 0xE006C, 0xE0073, 0xE007F}, 0, 7);
+        for (String text : List.of(programmer, persian, wales)) {
+            assertEquals(text, Text.safe(text));
+        }
+        assertEquals("a\\u{200d}b", Text.safe("a\u200Db"));
+        assertEquals(wales + "\\u{e0067}", Text.safe(wales + Character.toString(0xE0067)));
+        assertEquals(programmer + "\\u{202e}\\u{200d}\\u{1b}", Text.safe(programmer + "\u202E\u200D\u001B"));
     }
 }
