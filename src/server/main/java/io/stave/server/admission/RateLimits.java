@@ -13,7 +13,10 @@ public final class RateLimits {
 
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
-    /** Admits a request if even pacing would delay it by no more than a second. */
+    /** Below the usual timeouts of Redis clients, after which they cannot tell whether a command was executed. */
+    private static final long MAX_WAIT_NANOS = SECOND;
+
+    /** Admits a request once even pacing would delay it by no more than a second. */
     private static final class Rate {
         private final long interval;
         private long next;
@@ -23,13 +26,15 @@ public final class RateLimits {
             this.next = now;
         }
 
-        synchronized boolean admit(long now) {
+        /** Takes the next turn and returns the wait for it, or returns -1 if that would be too long. */
+        synchronized long reserve(long now, long maxWait) {
             long turn = Math.max(next, now) + interval;
-            if (turn - now > SECOND) {
-                return false;
+            long wait = Math.max(0, turn - now - SECOND);
+            if (wait > maxWait) {
+                return -1;
             }
             next = turn;
-            return true;
+            return wait;
         }
     }
 
@@ -52,12 +57,25 @@ public final class RateLimits {
      * @throws ServiceException if the rate limit is exceeded
      */
     public void admit(Namespace namespace) {
-        if (rates.isEmpty()) {
-            return;
-        }
-        Rate rate = rates.get(namespace);
-        if (rate != null && !rate.admit(nanos.getAsLong())) {
+        long unused = reserve(namespace, 0);
+    }
+
+    /**
+     * Admits a request that can wait for its turn.
+     *
+     * @return the nanoseconds that the caller must wait before it executes the request
+     * @throws ServiceException if so many requests are waiting that it would take over a second
+     */
+    public long reserve(Namespace namespace) {
+        return reserve(namespace, MAX_WAIT_NANOS);
+    }
+
+    private long reserve(Namespace namespace, long maxWait) {
+        Rate rate = rates.isEmpty() ? null : rates.get(namespace);
+        long wait = rate == null ? 0 : rate.reserve(nanos.getAsLong(), maxWait);
+        if (wait < 0) {
             throw new ServiceException(Reason.BUSY, "the namespace " + namespace + " exceeds its rate limit");
         }
+        return wait;
     }
 }

@@ -23,6 +23,9 @@ final class PendingReply<T extends @Nullable Object> extends LoopCompletion
     /** Whether the reply is suppressed. */
     final boolean silent;
 
+    /** See {@link RedisConnection#beginsPipeline}. */
+    final boolean beginsPipeline;
+
     private final Reply<T> reply;
 
     // Written by the completing thread, and safely published to the event loop through its queue.
@@ -54,6 +57,7 @@ final class PendingReply<T extends @Nullable Object> extends LoopCompletion
         this.isWrite = isWrite;
         this.bytes = bytes;
         this.silent = silent;
+        this.beginsPipeline = connection.beginsPipeline();
         this.reply = reply;
     }
 
@@ -79,6 +83,9 @@ final class PendingReply<T extends @Nullable Object> extends LoopCompletion
     @Override
     void deliver() {
         connection.replies().pending().done(this);
+        if (beginsPipeline && failure != null) {
+            connection.firstCommandFailed(failure);
+        }
     }
 
     /** Accepts the result on the event loop. */

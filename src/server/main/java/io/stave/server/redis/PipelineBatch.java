@@ -1,6 +1,7 @@
 package io.stave.server.redis;
 
 import io.stave.server.redis.resp.RedisErrors;
+import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.service.Command;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.NamespacedKey;
@@ -261,9 +262,9 @@ final class PipelineBatch extends LoopCompletion implements BiConsumer<@Nullable
         writes.dropped();
     }
 
-    /** Fails a repeated read for which no memory has become free. */
-    void refuse() {
-        replies.forEach(reply -> reply.complete(null, ResultSizes.noMemory(true)));
+    /** Fails its commands instead of submitting them. */
+    void refuse(ReplyException reason) {
+        replies.forEach(reply -> reply.complete(null, reason));
     }
 
     @Override
@@ -294,6 +295,13 @@ final class PipelineBatch extends LoopCompletion implements BiConsumer<@Nullable
             if (part.outcome != null) {
                 reservedBytes -= part.bytes;
                 replies.get(i).complete(part.outcome, null, part.bytes);
+            } else if (i < unrepeatable && !writes(i) && replies.get(i).beginsPipeline) {
+                // An invitation to retry could make the client resend those writes.
+                replies.get(i)
+                        .complete(
+                                null,
+                                new ReplyException(
+                                        "ERR not enough memory for the reply; later writes have taken effect"));
             } else if (i < unrepeatable) {
                 replies.get(i).complete(null, ResultSizes.noMemory(!writes(i)));
             } else {

@@ -50,12 +50,16 @@ public final class RedisConnection extends ChannelInboundHandlerAdapter implemen
     private final RedisSession client;
     private final IncomingValue incoming;
     private final RespParser parser;
+    private final PipelineBounds pipeline = new PipelineBounds();
 
     /** The bytes charged to the memory share for state held between events. */
     private long accountedBytes;
 
     /** Whether the parsed command is waiting for all pending replies. */
     private boolean deferred;
+
+    /** Whether it is also waiting for its turn under a rate limit. */
+    private boolean throttled;
 
     /** Whether that command's reply is suppressed. */
     private boolean silent;
@@ -116,6 +120,7 @@ public final class RedisConnection extends ChannelInboundHandlerAdapter implemen
             }
             lastRead = System.nanoTime();
             frontEnd.clients().traffic.bytesRead.add(data.readableBytes());
+            pipeline.received(data.readableBytes(), replies.isEmpty());
             parser.add(data, frontEnd.input(parser.unread() + data.readableBytes()));
         } finally {
             data.release();
@@ -236,6 +241,7 @@ public final class RedisConnection extends ChannelInboundHandlerAdapter implemen
         return !ending
                 && work < MAX_WORK_PER_TURN
                 && !replies.isFull()
+                && !throttled
                 && (!deferred || replies.isEmpty())
                 && !incoming.isBusy();
     }
@@ -244,6 +250,9 @@ public final class RedisConnection extends ChannelInboundHandlerAdapter implemen
     private boolean executeNext() {
         try {
             if (!deferred && !parser.next()) {
+                if (!parser.hasPartialCommand()) {
+                    pipeline.nextCommand(0); // after blank lines
+                }
                 return false;
             }
         } catch (ReplyException e) {
@@ -262,7 +271,7 @@ public final class RedisConnection extends ChannelInboundHandlerAdapter implemen
         replies.begin(definition, lastRead, cost, silent);
         long taken = 0;
         try {
-            String refusal = parser.rejection();
+            String refusal = pipeline.refuses(definition) ? PipelineBounds.REFUSED : parser.rejection();
             if (refusal == null && cost > MemoryBudget.UNCOUNTED) {
                 if (share.tryReserve(cost)) {
                     taken = cost;
@@ -276,13 +285,15 @@ public final class RedisConnection extends ChannelInboundHandlerAdapter implemen
             if (!replies.pending().blocks(definition) || !deferUntilIdle()) {
                 client.run(definition, words);
             }
-        } catch (ReplyException e) {
-            replies.reply((nothing, to) -> to.error(String.valueOf(e.getMessage())));
         } catch (RuntimeException e) {
+            if (beginsPipeline()) {
+                firstCommandFailed(e);
+            }
             replies.reply((nothing, to) -> to.error(RedisErrors.line(e)));
         }
         if (!deferred) {
             parser.discardCommand();
+            pipeline.nextCommand(parser.unread());
             incoming.discard();
         }
         if (taken > 0) {
@@ -304,6 +315,40 @@ public final class RedisConnection extends ChannelInboundHandlerAdapter implemen
     boolean deferUntilIdle() {
         deferred = !replies.isEmpty();
         return deferred;
+    }
+
+    /** Defers the current command, and stops reading, for this long. Returns false if that is 0. */
+    boolean deferFor(long nanos) {
+        if (nanos > 0) {
+            deferred = true;
+            throttled = true;
+            var unused = context.executor().schedule(this::endThrottling, nanos, TimeUnit.NANOSECONDS);
+        }
+        return throttled;
+    }
+
+    private void endThrottling() {
+        throttled = false;
+        lastRead = System.nanoTime(); // the wait makes neither the request slow nor the client stalled
+        try {
+            run();
+        } catch (RuntimeException | OutOfMemoryError e) {
+            fail(e);
+        }
+    }
+
+    /** Whether the client may take the current command's reply for that of a whole pipeline. */
+    boolean beginsPipeline() {
+        return pipeline.isFirst() && !silent;
+    }
+
+    /** Refuses the rest of a pipeline's writes if the client may resend them; see {@link PipelineBounds}. */
+    void firstCommandFailed(Throwable failure) {
+        if (RedisErrors.invitesRetry(failure)) {
+            pipeline.refuseReceived();
+            client.abortTransaction();
+            replies.refuseWaiting(new ReplyException(PipelineBounds.REFUSED));
+        }
     }
 
     /** {@return the current command's arguments, in a form that the caller may keep} */

@@ -148,12 +148,15 @@ public class RedisSession {
         info.lastCommand = definition.name;
         TransactionQueue transaction = queue;
         if (transaction == null) {
-            check(definition, words);
-            definition.handler.run(this, words);
+            if (admit(definition, words)) {
+                definition.handler.run(this, words);
+            }
             return;
         }
         try {
-            check(definition, words);
+            if (!admit(definition, words)) {
+                return;
+            }
             if (!definition.mayBeQueued()
                     && definition.group != Group.TRANSACTION
                     && definition.group != Group.NO_AUTH) {
@@ -177,7 +180,8 @@ public class RedisSession {
         }
     }
 
-    private void check(RedisCommand definition, CommandArgs words) {
+    /** Checks a command. Returns false if it is deferred because of the rate limit. */
+    private boolean admit(RedisCommand definition, CommandArgs words) {
         boolean isCounted = retrying;
         retrying = false;
         int count = words.count();
@@ -197,20 +201,25 @@ public class RedisSession {
         }
         if (definition.accessesNamespace()) {
             login.check(definition.right(), namespace);
-            if (!isCounted) {
-                shared.quotas().admit(namespace);
-            }
+            retrying = !isCounted && connection().deferFor(shared.quotas().reserve(namespace));
         } else if (count > MAX_KEYLESS_ARGUMENTS && definition.keys.equals(KeySpec.NONE)) {
             throw new ReplyException("ERR more than " + MAX_KEYLESS_ARGUMENTS + " arguments; split the command");
         }
+        return !retrying;
     }
 
     /** Rejects a command and aborts the open transaction, if any. */
     void reject(String line) {
+        retrying = false;
+        abortTransaction();
+        throw new ReplyException(line);
+    }
+
+    /** Makes the open transaction, if any, fail at {@code EXEC}. */
+    void abortTransaction() {
         if (queue != null) {
             queue.abort();
         }
-        throw new ReplyException(line);
     }
 
     public static ReplyException wrongArity(String command) {

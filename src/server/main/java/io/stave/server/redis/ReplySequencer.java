@@ -6,6 +6,7 @@ import io.stave.server.admission.MemoryBudget.Share;
 import io.stave.server.frontend.ServerContext;
 import io.stave.server.redis.channels.Subscriber;
 import io.stave.server.redis.resp.Reply;
+import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.resp.ReplySender;
 import io.stave.server.redis.resp.RespOutput;
 import io.stave.server.service.Command;
@@ -224,6 +225,12 @@ public final class ReplySequencer {
         PendingReply<T> reply = new PendingReply<>(connection, definition, began, isWrite, bytes, silent, replyWriter);
         pending.add(reply);
         return reply;
+    }
+
+    /** Fails the writes and scripts that have not been submitted to the service. */
+    void refuseWaiting(ReplyException reason) {
+        writes.refuseWaiting(reason);
+        calls.refuseWaiting(reason);
     }
 
     PendingReplies pending() {

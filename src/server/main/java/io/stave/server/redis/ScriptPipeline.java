@@ -1,5 +1,6 @@
 package io.stave.server.redis;
 
+import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.Procedure.Call;
 import java.util.ArrayDeque;
@@ -63,6 +64,13 @@ final class ScriptPipeline {
             results = CompletableFuture.failedFuture(e);
         }
         var unused = results.whenComplete(new BatchResult());
+    }
+
+    /** Fails the waiting calls, unless some are in flight. */
+    void refuseWaiting(ReplyException reason) {
+        while (!inFlight && !waiting.isEmpty()) {
+            waiting.remove().reply.complete(null, reason);
+        }
     }
 
     /** Discards unsent calls when the connection closes. */

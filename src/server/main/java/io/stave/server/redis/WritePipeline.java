@@ -1,6 +1,7 @@
 package io.stave.server.redis;
 
 import io.stave.server.admission.MemoryBudget;
+import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.service.Command;
 import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ServiceTransaction.Outcome;
@@ -119,7 +120,7 @@ final class WritePipeline {
             if (status == MemoryWait.Status.RESERVED) {
                 return retry;
             }
-            retry.refuse();
+            retry.refuse(ResultSizes.noMemory(true));
             if (retries.isEmpty()) {
                 wait.reset();
             }
@@ -157,6 +158,16 @@ final class WritePipeline {
     /** Whether there is room for results that could be read again instead. Thread-safe. */
     boolean hasSpare(long bytes) {
         return bytes <= MemoryBudget.SMALL || memory.hasSpare(bytes);
+    }
+
+    /** Fails the batches with writes that have not been submitted. */
+    void refuseWaiting(ReplyException reason) {
+        for (ArrayDeque<PipelineBatch> waiting : List.of(retries, gathering)) {
+            List<PipelineBatch> refused =
+                    waiting.stream().filter(batch -> !batch.onlyReads()).toList();
+            waiting.removeIf(batch -> !batch.onlyReads());
+            refused.forEach(batch -> batch.refuse(reason));
+        }
     }
 
     /** Handles a disconnect: read-only batches are dropped, and writes still take effect. */

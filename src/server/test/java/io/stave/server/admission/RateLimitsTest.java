@@ -1,5 +1,6 @@
 package io.stave.server.admission;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.stave.server.service.Namespace;
@@ -25,5 +26,14 @@ class RateLimitsTest {
         now.addAndGet(TimeUnit.MILLISECONDS.toNanos(100));
         quotas.admit(ORDERS);
         assertThrows(ServiceException.class, () -> quotas.admit(ORDERS));
+    }
+
+    @Test
+    void requestsWaitInTurnForAtMostASecond() {
+        RateLimits rates = new RateLimits(Map.of(ORDERS, 2L), () -> 0);
+        for (long millis : new long[] {0, 0, 500, 1_000}) {
+            assertEquals(TimeUnit.MILLISECONDS.toNanos(millis), rates.reserve(ORDERS));
+        }
+        assertThrows(ServiceException.class, () -> rates.reserve(ORDERS));
     }
 }

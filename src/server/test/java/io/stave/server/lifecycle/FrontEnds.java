@@ -49,10 +49,14 @@ public final class FrontEnds implements AutoCloseable {
     private int redisPort;
 
     public FrontEnds(KeyValueService service, AccessControl access) {
+        this(service, access, new RateLimits(Map.of()));
+    }
+
+    FrontEnds(KeyValueService service, AccessControl access, RateLimits rates) {
         ServerContext shared = new ServerContext(
                 service,
                 access,
-                new RateLimits(Map.of()),
+                rates,
                 memory,
                 new RequestMetrics(new SimpleMeterRegistry(), Duration.ofMinutes(1)),
                 () -> "",

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
 import io.stave.server.access.AccessControl;
+import io.stave.server.admission.RateLimits;
 import io.stave.server.redis.RawClient;
 import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.service.Command;
@@ -23,11 +24,14 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -181,6 +185,56 @@ class RetryRepliesTest {
             List<String> replies = server.redis("SET a 1", "SET bad 1", "INCR a", "STRLEN a");
             assertTrue(replies.get(1).endsWith(refusal.getMessage()), replies.toString());
             assertEquals(List.of("+OK", replies.get(1), ":2", ":1"), replies);
+        }
+    }
+
+    /** Sends commands in one piece, and returns the first word of each reply. */
+    private String pipeline(String... commands) throws IOException {
+        client.send(RawClient.ascii(String.join("\r\n", commands) + "\r\n"));
+        List<String> replies = new ArrayList<>();
+        while (replies.size() < commands.length) {
+            replies.add(client.read().split(" ", -1)[0]);
+        }
+        return String.join(" ", replies);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"SET bad 1", "MGET bad", "EVAL \"redis.call('set', 'bad', 1)\" 0"})
+    void refusalOfTheFirstCommandRefusesTheWritesBehindIt(String first) throws IOException {
+        String script = "EVAL \"return redis.call('incr', 'balance')\" 0";
+        for (List<String> rest : List.of(List.of("INCR balance", script), List.of(script, "INCR balance"))) {
+            refusals.addAll(List.of(BUSY, BUSY));
+            assertEquals("-TRYAGAIN -TRYAGAIN -TRYAGAIN 100", pipeline(first, rest.get(0), rest.get(1), "GET balance"));
+            refusals.clear();
+            assertTrue(pipeline(first, rest.get(0), rest.get(1)).endsWith(" :101 :102"));
+            client.assertReplies("SET balance 100 => +OK");
+        }
+    }
+
+    @Test
+    void refusalOfTheFirstCommandAbortsATransactionBehindIt() throws IOException {
+        refusals.addAll(List.of(BUSY, BUSY));
+        assertTrue(pipeline("SET bad 1", "MULTI", "INCR balance").startsWith("-TRYAGAIN +OK"));
+        assertEquals("-EXECABORT 100", pipeline("EXEC", "GET balance"));
+    }
+
+    @Test
+    void connectionAboveItsRateIsSlowedDownInsteadOfRefused(@TempDir Path path) throws IOException {
+        int rate = 500;
+        RateLimits rates = new RateLimits(Map.of(Namespace.DEFAULT, (long) rate));
+        List<String> commands = new ArrayList<>(Collections.nCopies(rate + rate / 2, "INCR n"));
+        commands.addAll(List.of("MULTI", "INCR n", "INCR n", "EXEC"));
+        try (FrontEnds limited = new FrontEnds(
+                proxy(
+                        KeyValueService.class,
+                        (proxy, method, arguments) ->
+                                method.getName().equals("serve") ? null : serve(proxy, method, arguments)),
+                new AccessControl(path),
+                rates)) {
+            long began = System.nanoTime();
+            List<String> replies = limited.redis(commands.toArray(String[]::new));
+            assertEquals(":" + (rate + rate / 2 + 2), replies.get(replies.size() - 1));
+            assertTrue(System.nanoTime() - began >= TimeUnit.MILLISECONDS.toNanos(500));
         }
     }
 

@@ -134,11 +134,18 @@ class ScarceMemoryTest {
     @Test
     void onlyACommandThatChangedNothingIsToldToRetry() throws Exception {
         readOnlySmallValuesForAWhile();
-        sendAndExhaustMemory("MGET large", "INCR n", "GETDEL large");
-        List<String> replies = replies(3);
+        sendAndExhaustMemory("SET first 1", "MGET large", "INCR n", "GETDEL large");
+        List<String> replies = replies(4).subList(1, 4);
         assertTrue(replies.get(0).startsWith("-TRYAGAIN"), replies::toString);
         assertEquals(":1", replies.get(1));
         assertTrue(replies.get(2).matches("-ERR .* have taken effect"), replies::toString);
+    }
+
+    @Test
+    void firstCommandIsNotToldToRetryOnceALaterWriteIsApplied() throws Exception {
+        readOnlySmallValuesForAWhile();
+        sendAndExhaustMemory("MGET large", "INCR n");
+        assertEquals(List.of("-ERR not enough memory for the reply; later writes have taken effect", ":1"), replies(2));
     }
 
     @Test

@@ -40,6 +40,15 @@ public final class RedisErrors {
         return "ERR internal error, see the server log";
     }
 
+    /** Returns whether the reply for a failure tells the client to retry. */
+    public static boolean invitesRetry(Throwable failure) {
+        Throwable cause = ServiceException.cause(failure);
+        return cause instanceof ServiceException known
+                ? known.invitesRetry()
+                : cause instanceof ReplyException
+                        && String.valueOf(cause.getMessage()).startsWith("TRYAGAIN ");
+    }
+
     /**
      * Returns whether a batch may have failed because of a single command, so that the others would succeed without it.
      */
