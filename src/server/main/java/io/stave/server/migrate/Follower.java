@@ -14,6 +14,7 @@ import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceTransaction;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -71,7 +72,13 @@ public final class Follower implements AutoCloseable {
         this.check = new SourceCheck(source);
         this.copy = copy;
         if (copy.get(MARKER, Consistency.QUORUM).join() == null) {
-            if (!copy.namespaces().join().isEmpty()) {
+            // A repair may have dropped the marker.
+            List<Namespace> found = copy.namespaces().join();
+            if (!found.isEmpty()
+                    && found.stream()
+                            .allMatch(one -> copy.get(NamespaceCopy.recordOf(one), Consistency.QUORUM)
+                                            .join()
+                                    == null)) {
                 throw new CommandException(
                         ExitCode.FAILED, "this directory holds other data, not a copy: use an empty one");
             }

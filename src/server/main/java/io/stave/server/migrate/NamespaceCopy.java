@@ -157,7 +157,7 @@ final class NamespaceCopy {
         this.namespace = namespace;
         this.tuning = manner;
         this.pageSize = new PageSize(manner.page);
-        this.record = NamespacedKey.clusterRecord("copied/" + namespace.name());
+        this.record = recordOf(namespace);
         Value found = join(copy.get(record, Consistency.QUORUM));
         if (found != null) {
             CopyPosition known = CopyPosition.decode(found.bytes());
@@ -454,5 +454,10 @@ final class NamespaceCopy {
         } catch (CompletionException e) {
             throw ServiceException.refusal(ServiceException.cause(e));
         }
+    }
+
+    /** {@return the key of the record that tracks the copy of a namespace} */
+    static NamespacedKey recordOf(Namespace namespace) {
+        return NamespacedKey.clusterRecord("copied/" + namespace.name());
     }
 }

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class LocalReplica extends AbstractReplica {
 
     /** Holds the {@linkplain WriterHistory id of the writer} that maintains it (8 bytes) and a {@link StoredUsage}. */
-    private static final NamespacedKey USAGE = NamespacedKey.clusterRecord("usage");
+    static final NamespacedKey USAGE = NamespacedKey.clusterRecord("usage");
 
     private final Supplier<Stave> opener;
     private volatile Stave store;

@@ -25,6 +25,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +39,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class QuotaUsage {
 
+    /** Where a usage comes from. A repair may have dropped keys that a stored one includes. */
+    private enum Origin {
+        COUNTED,
+        STORED,
+        /** Stored, and it has refused a write, so the next recount verifies it. */
+        DISPUTED
+    }
+
     private static final class Counter {
         private final Namespace namespace;
         private final long limit;
@@ -50,6 +59,9 @@ final class QuotaUsage {
         private final AtomicLong arriving = new AtomicLong();
 
         private volatile Surplus surplus = Surplus.NONE;
+
+        /** Shared with the copies for dry runs. */
+        private AtomicReference<Origin> origin = new AtomicReference<>(Origin.COUNTED);
 
         /** The time of the latest write, in the unit of expiries. */
         private volatile long time;
@@ -68,7 +80,7 @@ final class QuotaUsage {
 
         /** Whether a count of the same slots could find nothing new, because no key can have expired. */
         boolean isExact(long now) {
-            return surplus.max == 0 && used.mayHaveExpired(now) == 0;
+            return origin.get() != Origin.DISPUTED && surplus.max == 0 && used.mayHaveExpired(now) == 0;
         }
     }
 
@@ -163,6 +175,7 @@ final class QuotaUsage {
             same.used = counter.used;
             same.surplus = counter.surplus;
             same.time = counter.time;
+            same.origin = counter.origin;
             copy.counters.add(same);
         }
         return copy;
@@ -197,6 +210,7 @@ final class QuotaUsage {
         if (charged + arriving + change <= limit) {
             return;
         }
+        counter.origin.compareAndSet(Origin.STORED, Origin.DISPUTED);
         limitReached.set(true);
         long certain = Math.min(charged, Math.max(0, used.bytes() - surplus.max));
         if (certain + arriving + change <= limit) {
@@ -371,6 +385,7 @@ final class QuotaUsage {
                 UsageTally used = stored.tallies().getOrDefault(counter.namespace, UsageTally.EMPTY);
                 counter.used = used;
                 counter.time = now;
+                counter.origin.set(Origin.STORED);
                 counter.surplus = new Surplus(used.surelyExpired(now), used.mayHaveExpired(now));
             }
         }
@@ -461,6 +476,7 @@ final class QuotaUsage {
                     counter.used = found.get(i).plus(Objects.requireNonNull(counter.uncounted));
                     counter.uncounted = null;
                     counter.surplus = Surplus.NONE;
+                    counter.origin.set(Origin.COUNTED);
                 }
                 countedSlots = slots;
             }

@@ -131,7 +131,9 @@ public final class Replica extends AbstractReplica {
         try {
             ReplicaState found = ReplicaState.of(opened);
             if (found.index() == 0 && opened.stats().keys() > 0) {
-                throw new ServiceException(Reason.DAMAGED, "the store does not belong to a replica");
+                throw new ServiceException(
+                        Reason.DAMAGED,
+                        "the store does not belong to a replica, or a repair has dropped its position in the log; if the cluster has other nodes, remove this one, empty its directory, and let it join again; otherwise restore a backup");
             }
             earliestSplitTime = earliestSplit(opened);
             state = found;

@@ -4,13 +4,23 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
+import io.stave.Durability;
+import io.stave.cli.common.CommandException;
+import io.stave.server.replica.local.StandaloneService;
+import io.stave.server.service.Command;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.Value;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -85,5 +95,28 @@ class FollowerTest {
         assertTrue(size.received(page(1_000, 4_096), 1));
         assertFalse(size.received(page(size.keys(), 4_096), 1));
         assertEquals(230, size.keys());
+    }
+
+    @Test
+    void copyThatHasLostItsMarkerIsStillACopy(@TempDir Path directory) throws Exception {
+        Path store = directory.resolve("store");
+        HttpServer source = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        source.start();
+        try {
+            String address = "http://127.0.0.1:" + source.getAddress().getPort();
+            put(store, NamespacedKey.of(Namespace.DEFAULT, new byte[1]));
+            assertThrows(CommandException.class, () -> Follower.start(address, null, null, store, true));
+            put(store, NamespacedKey.clusterRecord("copied/default"));
+            Follower.start(address, null, null, store, true).close();
+        } finally {
+            source.stop(0);
+        }
+    }
+
+    private static void put(Path store, NamespacedKey key) {
+        try (StandaloneService service = StandaloneService.open(store, Durability.OS, Map.of())) {
+            service.execute(ServiceTransaction.of(new Command.Put(key, "0 cursor".getBytes(UTF_8))), Consistency.QUORUM)
+                    .join();
+        }
     }
 }

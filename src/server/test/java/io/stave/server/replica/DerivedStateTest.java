@@ -263,18 +263,18 @@ class DerivedStateTest {
     }
 
     @Test
-    void recountReadsOnlyNamespacesInWhichKeysMayHaveExpired() {
+    void recountReadsOnlyNamespacesWhoseUsageIsInDoubt() {
         Map<Namespace, Long> quotas = Map.of(SHOP, 20L, Namespace.DEFAULT, 100L);
         Command other = new Put(NamespacedKey.of(Namespace.DEFAULT, new byte[1]), new byte[1]);
         runAndClose(standalone("a", quotas), other, expiring(1, now + 9_000), expiring(2, now + 15_000));
-        for (int valuesToRead : new int[] {0, 1}) {
+        for (int expired : new int[] {0, 1}) {
             try (LocalReplica server = standalone("a", quotas)) {
-                now += valuesToRead * 10_000L;
+                now += expired * 10_000L;
                 assertThrows(ServiceException.class, () -> run(server, put(3, 10)));
                 server.giveUp();
                 server.recount();
-                assertEquals(valuesToRead, valuesRead);
-                assertEquals(20 - 10 * valuesToRead, used(server));
+                assertEquals(2 - expired, valuesRead);
+                assertEquals(20 - 10 * expired, used(server));
             }
         }
     }
@@ -497,6 +497,22 @@ class DerivedStateTest {
             }
             assertEquals(replies, changes.stream().map(server::version).toList());
             assertEquals(replies.stream().sorted().distinct().toList(), replies);
+        }
+    }
+
+    @Test
+    void loadedUsageIsRecountedWhenItRefusesAWrite() {
+        Map<Namespace, Long> quota = Map.of(SHOP, 1_000L);
+        try (Replica replica = replica("a", quota)) {
+            run(replica, put(1, 950));
+        }
+        try (Stave store = Stave.open(directory.resolve("a"))) {
+            store.delete(key(1).stored()); // as a repair would
+        }
+        try (Replica replica = replica("a", quota)) {
+            ServiceException unused = replica.checkQuota(ServiceTransaction.of(put(2, 950)));
+            replica.recount();
+            assertRoom(replica, 1_000);
         }
     }
 }

@@ -15,6 +15,7 @@ import io.stave.server.replica.Housekeeping;
 import io.stave.server.replica.KeyEventSource;
 import io.stave.server.replica.KeyEventSource.Watched;
 import io.stave.server.replica.LocalReplica;
+import io.stave.server.replica.RepairRecovery;
 import io.stave.server.replica.ReplicaState;
 import io.stave.server.replica.ScanExecutor;
 import io.stave.server.replica.ShardMerger;
@@ -198,14 +199,17 @@ public final class StandaloneService implements KeyValueService {
         try {
             byte[] format = store.get(MARKER.stored());
             if (format == null) {
-                // A restored cluster backup holds a replica's data.
-                if (store.stats().keys() > 0 && ReplicaState.of(store).index() == 0) {
+                // A restored cluster backup holds a replica's data, and a repair may have dropped the marker.
+                if (store.stats().keys() > 0
+                        && ReplicaState.of(store).index() == 0
+                        && !RepairRecovery.hasServerData(store)) {
                     throw new ServiceException(
                             Reason.UNAVAILABLE,
                             "the store in " + directory + " was written through the embedded "
                                     + "library and cannot be served; choose another directory with --data, and "
                                     + "migrate the data with 'stave export' and the server's batch API");
                 }
+                RepairRecovery.runIfRepaired(store, directory);
                 if (ReplicaState.of(store).behind() != 0) {
                     store.close();
                     ShardMerger.convertExpiriesToWallClock(directory);
@@ -216,6 +220,8 @@ public final class StandaloneService implements KeyValueService {
                 throw new ServiceException(
                         Reason.UNAVAILABLE,
                         "the store in " + directory + " was written by a newer server; use that one");
+            } else {
+                RepairRecovery.runIfRepaired(store, directory);
             }
             clock.runs = true;
             return store;
