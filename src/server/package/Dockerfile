@@ -11,7 +11,7 @@ COPY --from=runtime /runtime /opt/java
 ADD stave-*.tar.gz /opt
 RUN ln -s /opt/stave-*/stave /usr/local/bin/stave \
     && useradd --system --uid 999 --home-dir /var/lib/stave stave \
-    && install -d -m 700 -o stave -g stave /var/lib/stave
+    && install -d -m 700 -o stave -g stave /var/lib/stave /var/lib/stave.marker
 USER stave
 WORKDIR /var/lib/stave
 VOLUME /var/lib/stave

@@ -14,6 +14,7 @@ public final class NodeDirectory {
     private static final Logger LOG = System.getLogger("io.stave");
 
     private static final String CLUSTER = "cluster";
+    private static final String MARKER_DIRECTORY = ".marker";
 
     /** This file exists from when the node is found to have lost state until it can rejoin. */
     public static final String FORGOTTEN = "forgotten";
@@ -30,13 +31,22 @@ public final class NodeDirectory {
         return Files.exists(of(data));
     }
 
-    /** The marker file. It is outside the data directory so that it survives if that is lost or not mounted. */
-    private static Path marker(Path data) {
+    private static Path sibling(Path data, String suffix) {
         Path whole = data.toAbsolutePath().normalize();
-        return whole.resolveSibling(whole.getFileName() + ".node");
+        return whole.resolveSibling(whole.getFileName() + suffix);
     }
 
-    /** Writes the marker that says that a data directory belongs to a node. Best effort. */
+    /**
+     * The marker file. It is outside the data directory so that it survives if that is lost or not mounted. The
+     * packages provide a directory for it, because the server may not create files in {@code /var/lib}.
+     */
+    private static Path marker(Path data) {
+        Path file = sibling(data, ".node");
+        Path directory = sibling(data, MARKER_DIRECTORY);
+        return Files.isDirectory(directory) && !Files.exists(file) ? directory.resolve("node") : file;
+    }
+
+    /** Writes the marker that says that a data directory belongs to a node. A failure is only logged. */
     public static void writeMarker(Path data, PeerId self) {
         try {
             String text = self.getEndpoint() + "\n";
@@ -45,7 +55,11 @@ public final class NodeDirectory {
                 Path unused = Files.writeString(note, text);
             }
         } catch (IOException e) {
-            LOG.log(Level.DEBUG, "cannot write the node marker next to " + data, e);
+            LOG.log(
+                    Level.WARNING,
+                    "cannot write " + marker(data)
+                            + ", so if this node loses its disk, it may start as an empty standalone server; create the directory "
+                            + sibling(data, MARKER_DIRECTORY) + " for the server's user: " + e);
         }
     }
 
