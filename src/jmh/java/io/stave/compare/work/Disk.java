@@ -29,7 +29,7 @@ public final class Disk implements AutoCloseable {
     }
 
     public static long bytes(Path directory) throws IOException, InterruptedException {
-        Process du = new ProcessBuilder("du", "-s", "--block-size=1", directory.toString())
+        Process du = new ProcessBuilder("du", "-sk", directory.toString())
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
         // du exits with 1 if a file vanishes meanwhile, but the total is still valid.
@@ -39,7 +39,7 @@ public final class Disk implements AutoCloseable {
         if (!words[0].matches("\\d+")) {
             throw new IOException("du printed no result for " + directory);
         }
-        return Long.parseLong(words[0]);
+        return Long.parseLong(words[0]) * 1024;
     }
 
     private void sample() {

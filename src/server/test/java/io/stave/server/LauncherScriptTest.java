@@ -82,6 +82,42 @@ class LauncherScriptTest {
     }
 
     @Test
+    void launcherAllowsNativeAccess() throws Exception {
+        assertTrue(javaArguments("", "merge store").contains("--enable-native-access=ALL-UNNAMED"));
+    }
+
+    /** Runs a script as on a Mac whose {@code java} is Apple's stub, and returns its output. */
+    private String runOnMac(String mavenVersion, String script, String argument) throws Exception {
+        Path path = Files.createDirectories(home.resolve("path"));
+        assertTrue(Files.writeString(path.resolve("java"), "#!/bin/sh\nexit 1\n")
+                .toFile()
+                .setExecutable(true));
+        assertTrue(Files.writeString(path.resolve("mvn"), "#!/bin/sh\necho '" + mavenVersion + "'\n")
+                .toFile()
+                .setExecutable(true));
+        ProcessBuilder builder = new ProcessBuilder("bash", home.resolve(script).toString(), argument);
+        builder.environment().remove("JAVA_HOME");
+        builder.environment().put("OSTYPE", "darwin24");
+        builder.environment().put("PATH", path + ":" + System.getenv("PATH"));
+        return new String(
+                builder.redirectErrorStream(true).start().getInputStream().readAllBytes(), UTF_8);
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void applesStubIsPassedOverForMavensJdk() throws Exception {
+        assertTrue(runOnMac("Java version: 21, vendor: Homebrew, runtime: " + home, "stave", "info")
+                .contains(Main.class.getName()));
+        assertTrue(runOnMac("", "stave", "info").contains("set JAVA_HOME"));
+    }
+
+    @Test
+    void benchmarkThatNeedsLinuxSaysSoBeforeItBuilds() throws Exception {
+        Files.copy(Path.of("bench"), home.resolve("bench"));
+        assertTrue(runOnMac("", "bench", "quick").startsWith("bench: 'quick' needs Linux"));
+    }
+
+    @Test
     void packageRunsEveryCommandWithTheServerJar() throws Exception {
         assertTrue(runsServer("get store key"));
     }
