@@ -16,11 +16,13 @@ import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.io.DesktopFiles;
 import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.HintRebuild;
 import io.stave.engine.repair.KeyRecord;
 import io.stave.engine.repair.Repair;
 import io.stave.engine.repair.RepairPlan;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -254,7 +256,8 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
     private boolean usesQuarantine(Findings found) {
         RebuiltManifest manifest = found.manifest();
         if (found.done()) {
-            String[] kept = store().resolve(Repair.QUARANTINE).toFile().list();
+            File[] kept =
+                    store().resolve(Repair.QUARANTINE).toFile().listFiles(file -> !DesktopFiles.matches(file.toPath()));
             return (!found.segments().isEmpty() || manifest != null) && kept != null && kept.length > 0;
         }
         return !found.segments().isEmpty()

@@ -1,6 +1,7 @@
 package io.stave.cli.common;
 
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.io.DesktopFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileVisitOption;
@@ -27,7 +28,8 @@ public final class StorePaths {
         if (Files.exists(directory.resolve(ManifestFile.NAME))) {
             return true;
         }
-        try (var names = Files.newDirectoryStream(directory, "*.seg")) {
+        try (var names = Files.newDirectoryStream(
+                directory, file -> file.toString().endsWith(".seg") && !DesktopFiles.matches(file))) {
             return names.iterator().hasNext();
         }
     }

@@ -3,6 +3,7 @@ package io.stave.cli.inspect;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.common.StorePaths;
 import io.stave.cli.terminal.ExitCode;
+import io.stave.engine.io.DesktopFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -94,8 +95,9 @@ record InspectionTarget(Path path, @Nullable String segment, boolean standalone)
             throw new CommandException(ExitCode.USAGE, path + problem);
         }
         try (var files = Files.list(path)) {
-            List<InspectionTarget> found = files.filter(
-                            file -> file.toString().endsWith(suffix) && Files.isRegularFile(file))
+            List<InspectionTarget> found = files.filter(file -> file.toString().endsWith(suffix)
+                            && Files.isRegularFile(file)
+                            && !DesktopFiles.matches(file))
                     .sorted()
                     .map(file -> new InspectionTarget(file, null, true))
                     .toList();

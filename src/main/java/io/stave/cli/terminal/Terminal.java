@@ -10,10 +10,7 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A command's output streams and their capabilities.
@@ -60,12 +57,11 @@ public record Terminal(
 
     /** Returns the standard streams of this process. */
     public static Terminal ofThisProcess() {
-        String target = target(OUT);
-        boolean unread =
-                target != null && (target.startsWith("pipe:") || target.startsWith("socket:") || isJvmFile(target));
+        StreamKind kind = StreamKind.of(OUT);
+        boolean unread = kind == StreamKind.PIPE || kind == StreamKind.CLOSED;
         // Not System.out, which swallows write errors.
         OutputStream out = new StandardOutput(new FileOutputStream(FileDescriptor.out), unread);
-        return of(System.getenv(), isTerminal(OUT), isTerminal(ERR), nativeCharset(), out, System.err);
+        return of(System.getenv(), isTerminal(kind), isTerminal(StreamKind.of(ERR)), nativeCharset(), out, System.err);
     }
 
     /**
@@ -75,18 +71,10 @@ public record Terminal(
      *     own files
      */
     public static InputStream in() throws IOException {
-        String target = target(IN);
-        if (target != null && isJvmFile(target)) {
+        if (StreamKind.of(IN) == StreamKind.CLOSED) {
             throw new IOException("standard input is closed");
         }
         return System.in;
-    }
-
-    /**
-     * Detects a standard stream that was closed at startup: its descriptor then refers to one of the JVM's own files.
-     */
-    private static boolean isJvmFile(String target) {
-        return target.startsWith(System.getProperty("java.home")) || target.endsWith(".jsa");
     }
 
     /**
@@ -119,25 +107,8 @@ public record Terminal(
                 outIsTerminal);
     }
 
-    /**
-     * Returns whether a file descriptor is a terminal. {@code System.console()} only tells whether both standard input
-     * and output are, and since JDK 22 not even that, so this asks Linux first.
-     */
-    private static boolean isTerminal(int descriptor) {
-        String target = target(descriptor);
-        return target == null
-                ? consoleIsTerminal()
-                : target.startsWith("/dev/pts/") || target.startsWith("/dev/tty") || target.equals("/dev/console");
-    }
-
-    /** Returns what a file descriptor refers to, or null if {@code /proc} is unavailable. */
-    private static @Nullable String target(int descriptor) {
-        try {
-            return Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor))
-                    .toString();
-        } catch (IOException | UnsupportedOperationException e) {
-            return null;
-        }
+    private static boolean isTerminal(StreamKind kind) {
+        return kind == StreamKind.UNKNOWN ? consoleIsTerminal() : kind == StreamKind.TERMINAL;
     }
 
     @SuppressWarnings("SystemConsoleNull") // null is possible, and isTerminal covers JDK 22 and later

@@ -8,8 +8,13 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
 
 class TerminalTest {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -80,5 +85,18 @@ class TerminalTest {
                 StandardCharsets.UTF_8,
                 new PrintStream(out),
                 new PrintStream(err));
+    }
+
+    @Test
+    @EnabledOnOs({OS.LINUX, OS.MAC})
+    void eachStreamIsClassifiedWithoutProc(@TempDir Path directory) throws Exception {
+        Path absent = directory.resolve("absent");
+        Path pipe = directory.resolve("pipe");
+        assertEquals(0, new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor());
+        assertEquals(StreamKind.PIPE, StreamKind.of(absent, pipe));
+        assertEquals(StreamKind.TERMINAL, StreamKind.of(absent, Path.of("/dev/tty")));
+        assertEquals(StreamKind.OTHER, StreamKind.of(absent, Path.of("/dev/null")));
+        assertEquals(StreamKind.OTHER, StreamKind.of(absent, Files.createFile(directory.resolve("file"))));
+        assertEquals(StreamKind.UNKNOWN, StreamKind.of(absent, absent));
     }
 }

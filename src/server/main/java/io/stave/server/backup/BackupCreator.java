@@ -1,5 +1,6 @@
 package io.stave.server.backup;
 
+import io.stave.engine.io.DesktopFiles;
 import io.stave.server.backup.BackupException.Reason;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -101,7 +102,8 @@ public final class BackupCreator {
         Map<StoredFile, Path> files = new HashMap<>();
         List<Path> all;
         try (Stream<Path> found = Files.walk(store)) {
-            all = found.filter(Files::isRegularFile).toList();
+            all = found.filter(file -> Files.isRegularFile(file) && !DesktopFiles.matches(file))
+                    .toList();
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }

@@ -1,5 +1,6 @@
 package io.stave.server.backup;
 
+import io.stave.engine.io.DesktopFiles;
 import io.stave.engine.io.DurableFiles;
 import io.stave.engine.io.FileErrors;
 import io.stave.server.backup.BackupException.Reason;
@@ -47,8 +48,8 @@ final class DirectoryTarget implements BackupTarget {
     @Override
     public boolean isEmpty() {
         try (Stream<Path> files = Files.list(root)) {
-            return files.allMatch(
-                    file -> LEFTOVER.matcher(file.getFileName().toString()).matches());
+            return files.allMatch(file -> DesktopFiles.matches(file)
+                    || LEFTOVER.matcher(file.getFileName().toString()).matches());
         } catch (NoSuchFileException e) {
             return true;
         } catch (IOException e) {
@@ -73,14 +74,16 @@ final class DirectoryTarget implements BackupTarget {
                     Duration age = Duration.ofMillis(
                             now - attributes.lastModifiedTime().toMillis());
                     String name = root.relativize(file).toString().replace('\\', '/');
-                    items.add(new Item(name, attributes.size(), age));
+                    if (!DesktopFiles.matches(file)) {
+                        items.add(new Item(name, attributes.size(), age));
+                    }
                     return FileVisitResult.CONTINUE;
                 }
 
-                /** Another process may have just deleted it. */
+                /** Another process may have just deleted it, and a volume's own directories are unreadable. */
                 @Override
                 public FileVisitResult visitFileFailed(Path file, IOException failure) throws IOException {
-                    if (failure instanceof NoSuchFileException) {
+                    if (failure instanceof NoSuchFileException || DesktopFiles.matches(file)) {
                         return FileVisitResult.CONTINUE;
                     }
                     throw failure;

@@ -2,6 +2,7 @@ package io.stave.server.commands;
 
 import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;
+import io.stave.engine.io.DesktopFiles;
 import io.stave.server.backup.BackupRestorer;
 import io.stave.server.backup.PrivateDirectory;
 import io.stave.server.cluster.node.NodeDirectory;
@@ -100,7 +101,7 @@ final class DataDirectory {
             return true;
         }
         try (Stream<Path> files = Files.list(directory)) {
-            return files.findAny().isEmpty();
+            return files.allMatch(DesktopFiles::matches);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.stave.server.cluster.group;
 
+import io.stave.engine.io.DesktopFiles;
 import io.stave.engine.io.DurableFiles;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.server.cluster.machine.Directories;
@@ -100,7 +101,7 @@ public final class ReplicaFiles {
     /** Hard-links the immutable files of an idle store into another directory, and copies the rest. */
     static void link(Path store, Path into) throws IOException {
         Path made = DurableFiles.createDirectories(into);
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(store)) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(store, file -> !DesktopFiles.matches(file))) {
             for (Path file : files) {
                 String name = file.getFileName().toString();
                 Path to = made.resolve(name);

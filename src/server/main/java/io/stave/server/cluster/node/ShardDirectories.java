@@ -1,6 +1,7 @@
 package io.stave.server.cluster.node;
 
 import com.alipay.sofa.jraft.entity.PeerId;
+import io.stave.engine.io.DesktopFiles;
 import io.stave.engine.io.DurableFiles;
 import io.stave.server.cluster.machine.Directories;
 import java.io.IOException;
@@ -47,7 +48,7 @@ public final class ShardDirectories {
     public Map<Integer, PeerId> find() {
         Map<Integer, PeerId> names = new HashMap<>();
         if (Files.exists(all)) {
-            try (DirectoryStream<Path> found = Files.newDirectoryStream(all)) {
+            try (DirectoryStream<Path> found = Files.newDirectoryStream(all, one -> !DesktopFiles.matches(one))) {
                 for (Path one : found) {
                     find(one, names);
                 }

@@ -1,0 +1,34 @@
+package io.stave.server.backup;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests backups in directories that macOS has added its files to. */
+class DesktopFilesBackupTest {
+
+    @TempDir
+    private Path directory;
+
+    @Test
+    void directoryWithOnlyThoseFilesIsEmpty() throws IOException {
+        Files.createFile(directory.resolve(".DS_Store"));
+        Files.createDirectory(directory.resolve(".Trashes"));
+        try (Repository repository = Repository.open(directory.toString(), true)) {
+            Files.createFile(
+                    Files.createDirectories(directory.resolve("backups")).resolve(".DS_Store"));
+            assertEquals(Map.of(), repository.backups());
+        }
+    }
+
+    @Test
+    void theyAreNotBackedUp() throws IOException {
+        Files.createFile(directory.resolve(".DS_Store"));
+        assertEquals(Map.of(), BackupCreator.list("store/", directory));
+    }
+}
