@@ -61,6 +61,14 @@ final class Launcher {
         return run(cgroup.wrap(command(work, context)), false);
     }
 
+    /** Runs a class that reports its results as {@link Child} does. */
+    Ended run(Class<?> main, String defaultHeap, List<String> mainArguments) throws IOException, InterruptedException {
+        List<String> command = java(defaultHome(), defaultHeap);
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
+        command.addAll(mainArguments);
+        return run(command, false);
+    }
+
     /** Kills the process as soon as it reports that it is ready. Succeeds only if it died from that signal. */
     Ended kill(String work, Context context) throws IOException, InterruptedException {
         return run(command(work, context), true);
@@ -132,20 +140,25 @@ final class Launcher {
                 " | ", telling.isEmpty() ? lines.subList(Math.max(0, lines.size() - TAIL), lines.size()) : telling);
     }
 
-    private List<String> command(String work, Context context) {
-        Peer peer = context.peer();
-        String home = home(peer);
+    /** The start of a command: the prefix, the JVM and the flags that all processes share. */
+    private List<String> java(String home, String defaultHeap) {
         List<String> command = new ArrayList<>();
         if (!arguments.wrap().isEmpty()) {
             command.addAll(Arrays.asList(arguments.wrap().split(" +")));
         }
         command.add(Path.of(home, "bin", "java").toString());
-        command.add("-Xmx" + (arguments.heap().isEmpty() ? peer.heap() : arguments.heap()));
+        command.add("-Xmx" + (arguments.heap().isEmpty() ? defaultHeap : arguments.heap()));
         command.add("-XX:-UsePerfData");
-        command.addAll(peer.jvmFlags());
         if (release(home) >= NATIVE_ACCESS_RELEASE) {
             command.add("--enable-native-access=ALL-UNNAMED");
         }
+        return command;
+    }
+
+    private List<String> command(String work, Context context) {
+        Peer peer = context.peer();
+        List<String> command = java(home(peer), peer.heap());
+        command.addAll(peer.jvmFlags());
         command.add("-cp");
         String path = System.getProperty("java.class.path");
         command.add(peer.name().equals("halodb") ? path + java.io.File.pathSeparator + arguments.halodb() : path);
@@ -154,9 +167,13 @@ final class Launcher {
         return command;
     }
 
+    private String defaultHome() {
+        return arguments.jdk().isEmpty() ? System.getProperty("java.home") : arguments.jdk();
+    }
+
     /** The JDK for a peer: the default one, unless it is too old. */
     private String home(Peer peer) {
-        String usual = arguments.jdk().isEmpty() ? System.getProperty("java.home") : arguments.jdk();
+        String usual = defaultHome();
         return release(usual) < peer.javaRelease() && !arguments.jdk22().isEmpty() ? arguments.jdk22() : usual;
     }
 

@@ -57,6 +57,15 @@ final class Jit {
     }
 
     static double warmUp(double seconds, Step step, Supplier<Times> clock) throws Exception {
+        return warmUp(seconds, maxWarmUp(seconds), step, clock);
+    }
+
+    /** The default time limit of the warm-up for a workload of the given duration. */
+    static double maxWarmUp(double seconds) {
+        return MAX_WARM_UP * seconds;
+    }
+
+    static double warmUp(double seconds, double maxSeconds, Step step, Supplier<Times> clock) throws Exception {
         List<Times> readings = new ArrayList<>(List.of(clock.get()));
         while (true) {
             step.run(STEP * seconds);
@@ -66,7 +75,7 @@ final class Jit {
                     .map(now::since)
                     .anyMatch(
                             window -> window.nanos >= WINDOW * seconds * 1e9 && window.compilingShare() <= QUIET_SHARE);
-            if (settled || elapsed >= MAX_WARM_UP * seconds) {
+            if (settled || elapsed >= maxSeconds) {
                 return elapsed;
             }
             readings.add(now);

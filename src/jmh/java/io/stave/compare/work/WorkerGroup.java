@@ -8,15 +8,15 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /** Threads that run together until a deadline. They are kept between runs, since stores have state per thread. */
-final class WorkerGroup implements AutoCloseable {
+public final class WorkerGroup implements AutoCloseable {
     /** One thread's task. It runs a few operations per call, so that the clock is rarely read. */
-    interface Worker {
+    public interface Worker {
         /** Does some operations and returns how many. */
         long some() throws Exception;
     }
 
     /** Creates a thread's worker, on that thread. Calls do not overlap. */
-    interface WorkerFactory {
+    public interface WorkerFactory {
         Worker create(int thread) throws Exception;
     }
 
@@ -28,7 +28,7 @@ final class WorkerGroup implements AutoCloseable {
 
     private WorkerGroup() {}
 
-    static WorkerGroup start(int count, WorkerFactory factory) throws Exception {
+    public static WorkerGroup start(int count, WorkerFactory factory) throws Exception {
         WorkerGroup group = new WorkerGroup();
         for (int i = 0; i < count; i++) {
             int number = i;
@@ -48,7 +48,12 @@ final class WorkerGroup implements AutoCloseable {
 
     /** Warms up until compilation has settled, and then measures the rate. */
     Results measure(double seconds, Runnable afterWarmUp) throws Exception {
-        double warmUp = Jit.warmUp(seconds, this::run);
+        return measure(seconds, Jit.maxWarmUp(seconds), afterWarmUp);
+    }
+
+    /** Like {@link #measure(double, Runnable)}, with an explicit time limit for the warm-up. */
+    public Results measure(double seconds, double maxWarmUpSeconds, Runnable afterWarmUp) throws Exception {
+        double warmUp = Jit.warmUp(seconds, maxWarmUpSeconds, this::run, Jit.Times::now);
         afterWarmUp.run();
         Jit.Times start = Jit.Times.now();
         Done done = run(seconds);
