@@ -121,6 +121,11 @@
       <groupId>net.openhft</groupId>
       <artifactId>chronicle-map</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.xerial</groupId>
+      <artifactId>sqlite-jdbc</artifactId>
+      <version>3.54.1.0</version>
+    </dependency>
     <!-- One version for both Xodus and MapDB. -->
     <dependency>
       <groupId>org.jetbrains.kotlin</groupId>

@@ -1,0 +1,29 @@
+package io.stave.compare.application;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** The stores that the application workloads compare. */
+public enum Engine {
+    STAVE("Stave"),
+    SQLITE("SQLite");
+
+    private final String title;
+
+    Engine(String title) {
+        this.title = title;
+    }
+
+    public String title() {
+        return title;
+    }
+
+    /** Opens the database in a directory, and creates both if necessary. */
+    Database open(Path directory) throws Exception {
+        Files.createDirectories(directory);
+        return switch (this) {
+            case STAVE -> new StaveDatabase(directory);
+            case SQLITE -> new SqliteDatabase(directory);
+        };
+    }
+}
