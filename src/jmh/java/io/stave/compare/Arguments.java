@@ -104,6 +104,17 @@ record Arguments(
         return parse(Map.of("peers", "stave,rocksdb,lmdb", "keys", "1k,10M,100M"), words);
     }
 
+    static Arguments applications(List<String> words) {
+        for (String word : words) {
+            if (!word.matches("--(keys|rounds|seconds|timeout|heap|dir|jdk|wrap)=.*")) {
+                throw new IllegalArgumentException("unknown option: " + word
+                        + "; the options are --keys=, --rounds=, --seconds=,"
+                        + " --timeout=, --heap=, --dir=, --jdk=, --wrap=");
+            }
+        }
+        return parse(Map.of("keys", "1M", "seconds", "2"), words);
+    }
+
     private static Arguments parse(Map<String, String> overrides, List<String> words) {
         Map<String, String> options = new LinkedHashMap<>(DEFAULTS);
         options.putAll(overrides);

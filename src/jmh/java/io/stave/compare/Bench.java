@@ -25,6 +25,8 @@ public final class Bench {
             ./bench cluster [TURNS]           a three-node cluster against etcd; needs etcd and h2load: ten minutes
             ./bench changes [TURNS [DIVISOR]] the change feed against etcd: five minutes; DIVISOR scales it down
             ./bench queue [TURNS]             eight workers on one job queue against one worker: two minutes
+            ./bench applications [options]    counters, a job queue and indexed orders against SQLite: 8 minutes;
+                                              3 minutes with --rounds=1; --keys= is the number of orders and counters
             ./bench kafka [RECORDS [NAME]]    the stores of Kafka Streams against its RocksDB: 8 minutes
             ./bench report [RUN.json [DOCS]]  the pages and charts from saved results, by default the published ones
             parts (options after a part's name apply only to it):
@@ -59,6 +61,7 @@ public final class Bench {
                 case "cluster" -> ClusterBench.run(rest);
                 case "changes" -> ChangesBench.run(rest);
                 case "queue" -> QueueBench.run(rest);
+                case "applications" -> ApplicationBench.run(Arguments.applications(rest));
                 case "report" -> report(rest);
                 default -> fail(USAGE);
             }
