@@ -1,5 +1,6 @@
 package io.stave.cli.tour;
 
+import java.nio.file.FileStore;
 import io.stave.MergePolicy;
 import io.stave.MergeReport;
 import io.stave.Options;
@@ -104,8 +105,9 @@ final class Tour {
      */
     static Result execute(TourInput input, Path parent, Opener opener, ProgressReporter progress) throws IOException {
         long needed = SPACE_FACTOR * input.bytes() + SPACE_MARGIN;
-        long usable = Files.getFileStore(parent).getUsableSpace();
-        if (usable < needed) {
+        FileStore volume = Files.getFileStore(parent);
+        long usable = volume.getUsableSpace();
+        if (usable < needed && volume.getTotalSpace() > 0) { // ramfs reports no size
             throw new CommandException(
                     ExitCode.FAILED,
                     "the tour needs up to " + Units.bytes(needed) + ", but " + parent + " only has room for "

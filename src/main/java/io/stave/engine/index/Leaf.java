@@ -290,7 +290,7 @@ public final class Leaf {
 
     /** The estimated heap that the leaf takes. */
     long bytes() {
-        long perKey = Integer.BYTES + (expiries == null ? 0 : Long.BYTES);
+        long perKey = expiries == null ? Integer.BYTES : Integer.BYTES + Long.BYTES;
         return OVERHEAD + from.length + (to == null ? 0 : to.length) + suffixes.length + perKey * count();
     }
 }

@@ -259,7 +259,8 @@ public final class RangeIndex implements IndexMemory.User {
                 Leaf changed = contains(leaf.from(), leaf.to(), change.key()) ? leaf.with(change, true) : null;
                 leaf = changed == null ? leaf : changed;
             }
-            return leaf.valid(new Leaf.Validity(published.getAsLong(), Math.max(published.getAsLong(), sweptAt), Long.MIN_VALUE));
+            return leaf.valid(
+                    new Leaf.Validity(published.getAsLong(), Math.max(published.getAsLong(), sweptAt), Long.MIN_VALUE));
         }
 
         @Override

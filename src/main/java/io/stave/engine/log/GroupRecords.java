@@ -395,6 +395,7 @@ public final class GroupRecords {
     }
 
     /** Whether record {@code i} has this key, and not just its fingerprint. */
+    @SuppressWarnings("ByteBufferBackingArray") // allocated here
     public boolean hasKey(int i, KeyBytes wanted) {
         int keyAt = RecordFormat.keyOffset(at[i], RecordFormat.flags(records, at[i]));
         int keyEnd = keyAt + RecordFormat.keyLength(records, at[i]);
@@ -407,6 +408,7 @@ public final class GroupRecords {
     }
 
     /** Returns a copy of the value of put {@code i}. */
+    @SuppressWarnings("ByteBufferBackingArray") // allocated here
     public byte[] copyValue(int i) {
         int recordEnd = at[i] + length[i];
         return Arrays.copyOfRange(records.array(), recordEnd - RecordFormat.valueLength(records, at[i]), recordEnd);

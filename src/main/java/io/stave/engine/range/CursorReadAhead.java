@@ -1,8 +1,8 @@
 package io.stave.engine.range;
 
-import io.stave.engine.read.ReadPath;
 import io.stave.engine.read.Extent;
 import io.stave.engine.read.ReadAhead;
+import io.stave.engine.read.ReadPath;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,13 +1,13 @@
 package io.stave.engine.read;
 
-import io.stave.engine.io.MappedCopy;
-import java.nio.ByteBuffer;
 import io.stave.StaveException;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.io.MappedCopy;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.ReaderEpoch;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -86,8 +86,8 @@ public final class ReadAhead {
     }
 
     /**
-     * Loads the keydir slots and the records of the first few keys into the CPU cache. In a large store, these two cache
-     * misses are most of the time of a get.
+     * Loads the keydir slots and the records of the first few keys into the CPU cache. In a large store, these two
+     * cache misses are most of the time of a get.
      *
      * @return how many keys that covers, at least one
      */
@@ -113,7 +113,9 @@ public final class ReadAhead {
             int found = 0;
             for (int i = 0; i < count && !cold.mayHaveMisses(); i++) {
                 Mapping mapping = locate(highs[i], lows[i], KeyBytes.of(keys.get(i)), at);
-                if (mapping != null && (long) at.offset + at.length <= mapping.length() && !cold.isCold(mapping, at.offset, at.length)) {
+                if (mapping != null
+                        && (long) at.offset + at.length <= mapping.length()
+                        && !cold.isCold(mapping, at.offset, at.length)) {
                     buffers[found] = mapping.buffer();
                     starts[found] = at.offset;
                     ends[found++] = at.offset + Math.min(at.length, MAX_WARM_BYTES);
@@ -136,9 +138,7 @@ public final class ReadAhead {
     private @Nullable Mapping locate(long high, int low, KeyBytes key, Location at) {
         try {
             ReadPath.View view = path.view();
-            return view.find(high, low, key, at)
-                    ? view.segmentOf(at).mapping()
-                    : null;
+            return view.find(high, low, key, at) ? view.segmentOf(at).mapping() : null;
         } catch (StaveException e) {
             return null;
         }

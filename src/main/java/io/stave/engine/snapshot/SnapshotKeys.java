@@ -120,7 +120,8 @@ final class SnapshotKeys implements RangeSource {
         }
         // A key with an expiry may have been swept before the clock was set back.
         boolean exact = keys.isExact();
-        return (exact && keys.expiry() == RecordFormat.NO_EXPIRY) || lookUp(keys).exists(exact);
+        return (exact && keys.expiry() == RecordFormat.NO_EXPIRY)
+                || lookUp(keys).exists(exact);
     }
 
     private SnapshotLookup lookUp(CandidateKeys keys) {

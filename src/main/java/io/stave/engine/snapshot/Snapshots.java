@@ -38,8 +38,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Consistency.</b> The write leader holds the <em>publication lock</em> while it makes a group visible, after the
  * group's fsync. A snapshot is captured under that lock, so no write straddles it, and it waits for no I/O of a writer.
- * The lock also covers {@link #removing} an expired key, which cursors could otherwise disagree about. Repointing by a merge needs no lock: the listed segments are either its inputs or its
- * outputs, and readers recognize a copy by its sequence.
+ * The lock also covers {@link #removing} an expired key, which cursors could otherwise disagree about. Repointing by a
+ * merge needs no lock: the listed segments are either its inputs or its outputs, and readers recognize a copy by its
+ * sequence.
  */
 public final class Snapshots {
 

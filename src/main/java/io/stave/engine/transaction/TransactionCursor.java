@@ -169,7 +169,7 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
         }
 
         private byte @Nullable [] first(byte @Nullable [] one, byte @Nullable [] other) {
-            return one == null || (other != null && rest.order(other, one) < 0) ? other : one;
+            return one == null || (other != null && rest.order(one, other) > 0) ? other : one;
         }
 
         private @Nullable T reachPending(PendingKey write) {

@@ -68,10 +68,15 @@ class RangeIndexConcurrencyTest {
             for (int id = 0; id < THREADS; id++) {
                 owners.add(new Owner(id));
             }
-            for (Background<?> thread : owners.stream().map(owner -> Background.start(owner::run)).toList()) {
+            for (Background<?> thread :
+                    owners.stream().map(owner -> Background.start(owner::run)).toList()) {
                 thread.join();
             }
-            assertEquals(owners.stream().mapToInt(owner -> owner.live(clock.millis()).size()).sum(), table.size());
+            assertEquals(
+                    owners.stream()
+                            .mapToInt(owner -> owner.live(clock.millis()).size())
+                            .sum(),
+                    table.size());
         }
     }
 
@@ -140,7 +145,9 @@ class RangeIndexConcurrencyTest {
                 case 2, 3 -> {
                     try (Snapshot snapshot = store.snapshot()) {
                         compare(snapshot, () -> snapshot.time().toEpochMilli());
-                        assertEquals(THREADS * TOKENS, tokens.in(snapshot).range(0, KEYS).count());
+                        assertEquals(
+                                THREADS * TOKENS,
+                                tokens.in(snapshot).range(0, KEYS).count());
                     }
                 }
                 default -> compare(store, clock::millis);
@@ -155,10 +162,14 @@ class RangeIndexConcurrencyTest {
             var range = table.in(view).range(from, to);
             List<Integer> found;
             try (var keys = (random.nextBoolean() ? range : range.descending()).keys()) {
-                found = new ArrayList<>(keys.stream().filter(key -> key % THREADS == id).sorted().toList());
+                found = new ArrayList<>(keys.stream()
+                        .filter(key -> key % THREADS == id)
+                        .sorted()
+                        .toList());
             }
             long after = time.getAsLong();
-            found.removeIf(key -> expiries.containsKey(key) && expiries.get(key) > before && expiries.get(key) <= after);
+            found.removeIf(
+                    key -> expiries.containsKey(key) && expiries.get(key) > before && expiries.get(key) <= after);
             assertEquals(List.copyOf(live(after).subMap(from, to).keySet()), found);
         }
 

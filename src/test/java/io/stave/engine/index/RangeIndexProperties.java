@@ -110,7 +110,10 @@ class RangeIndexProperties {
                 }
                 default -> {
                     if (random.nextInt(6) < snapshots.size()) {
-                        snapshots.remove(random.nextInt(snapshots.size())).snapshot.close();
+                        snapshots
+                                .remove(random.nextInt(snapshots.size()))
+                                .snapshot
+                                .close();
                     } else {
                         snapshots.add(new Frozen(store.snapshot(), new TreeMap<>(model)));
                     }
@@ -168,7 +171,9 @@ class RangeIndexProperties {
                         keys.stream().map(Codec.INTEGER::decode).toList());
                 assertEquals(
                         expected.values().stream().map(Value::number).toList(),
-                        entries.stream().map(entry -> Codec.INTEGER.decode(entry.value())).toList());
+                        entries.stream()
+                                .map(entry -> Codec.INTEGER.decode(entry.value()))
+                                .toList());
             }
         }
 

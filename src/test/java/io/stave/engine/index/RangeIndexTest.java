@@ -294,7 +294,8 @@ class RangeIndexTest {
     void consumedQueueLeavesNoEmptyLeavesBehind() {
         index(store, 0, END);
         for (int i = 0; i < END; i += 10) {
-            assertEquals(i, Codec.INTEGER.decode(store.range(key(0), null).first().key()));
+            assertEquals(
+                    i, Codec.INTEGER.decode(store.range(key(0), null).first().key()));
             store.delete(key(i));
         }
         assertTrue(indexBytes(store) < 1000, indexBytes(store) + " bytes");

@@ -1,7 +1,5 @@
 package io.stave.engine.range;
 
-import io.stave.engine.common.EngineSettings;
-import io.stave.engine.support.TestIndex;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.stave.Batch;
@@ -17,10 +15,12 @@ import io.stave.StaveReader;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.support.Silence;
 import io.stave.engine.support.TestClock;
+import io.stave.engine.support.TestIndex;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.stave.engine.range;
 
-import io.stave.engine.support.TestIndex;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -22,6 +21,7 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.support.Silence;
 import io.stave.engine.support.TestClock;
+import io.stave.engine.support.TestIndex;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Arrays;

@@ -1,7 +1,5 @@
 package io.stave.engine.range;
 
-import io.stave.engine.support.TestIndex;
-import io.stave.engine.common.EngineSettings;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -14,12 +12,14 @@ import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.OldHints;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.Silence;
 import io.stave.engine.support.TestClock;
+import io.stave.engine.support.TestIndex;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Arrays;

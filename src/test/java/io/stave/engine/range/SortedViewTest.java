@@ -1,6 +1,5 @@
 package io.stave.engine.range;
 
-import io.stave.engine.support.TestIndex;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -24,6 +23,7 @@ import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.QuietLog;
+import io.stave.engine.support.TestIndex;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;

@@ -165,7 +165,8 @@ final class NodeStats {
                 a.expiredBytes() + b.expiredBytes(),
                 a.tombstoneBytes() + b.tombstoneBytes(),
                 a.mappedBytes() + b.mappedBytes(),
-                a.pinnedBytes() + b.pinnedBytes());
+                a.pinnedBytes() + b.pinnedBytes(),
+                a.linkedBytes() + b.linkedBytes());
     }
 
     private static Stats.Operations sum(Stats.Operations a, Stats.Operations b) {
