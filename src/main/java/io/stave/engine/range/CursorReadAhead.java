@@ -43,6 +43,11 @@ final class CursorReadAhead {
         return next < window.size() ? window.get(next++) : null;
     }
 
+    /** Passes a key that is not read, and so does not make the scan count as longer. */
+    void skip() {
+        next = Math.min(next + 1, window.size());
+    }
+
     private long windowSize() {
         if (reached == 0 || reached < predicted) {
             return predicted - reached;

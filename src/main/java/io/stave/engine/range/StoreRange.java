@@ -70,8 +70,11 @@ public final class StoreRange implements Range {
         RangeSource source = sources.get();
         CursorReadAhead ahead = new CursorReadAhead(source.readAhead());
         return new RangeCursor<>(source, bounds, keys -> {
-            Extent fetched = ahead.advance(keys);
-            return skipped.test(keys.key()) ? null : source.entry(keys, fetched);
+            if (skipped.test(keys.key())) {
+                ahead.skip();
+                return null;
+            }
+            return source.entry(keys, ahead.advance(keys));
         });
     }
 }

@@ -44,6 +44,11 @@ public final class TurnQueue {
      */
     private static final int CONFLICTS_UNTIL_WHOLE_RANGES = 4;
 
+    // Each sleeper in the queue makes the next call sleep too, which costs more than a short function does. So a call
+    // retries without a ticket at first, and a waiter spins at the start of the holder's attempt.
+    private static final long UNQUEUED_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
+    private static final long SPIN_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
+
     private static final long NO_TICKET = Long.MAX_VALUE;
     private static final AtomicLong TICKETS = new AtomicLong();
 
@@ -77,6 +82,7 @@ public final class TurnQueue {
     final class Turn implements AutoCloseable {
         private final Object store;
         private final long outerTicket;
+        private final long began = System.nanoTime();
         private Footprint footprint = Footprint.NONE;
         private @Nullable Claim claim;
 
@@ -125,6 +131,9 @@ public final class TurnQueue {
 
         /** Claims what a failed attempt has read and written, and waits until the next one may start. */
         void afterConflict(TransactionAttempt attempt, int conflicts) {
+            if (claim == null && System.nanoTime() - began < UNQUEUED_NANOS) {
+                return;
+            }
             if (claim != null && System.nanoTime() - heldSince >= retryNanos) {
                 close();
                 requeued = true;
@@ -200,6 +209,9 @@ public final class TurnQueue {
 
         /** Waits until the claim is released or has expired. Uninterruptible, and preserves the flag (I13). */
         void awaitRelease() {
+            while (running && released.getCount() > 0 && System.nanoTime() - runningSince < SPIN_NANOS) {
+                Thread.onSpinWait();
+            }
             boolean interrupted = false;
             while (released.getCount() > 0) {
                 long left = running ? runningSince + turnNanos - System.nanoTime() : turnNanos;
