@@ -29,15 +29,16 @@ import org.jspecify.annotations.Nullable;
  * expirations and merges do not affect it. Its cursors iterate in disk order, not key order, and that order is
  * repeatable.
  *
- * <p><b>Cost.</b> Opening takes time proportional to the number of segments, and waits at most for the group of writes
- * being committed. Each open snapshot uses off-heap memory, up to {@link Options#snapshotBytes()}, for every key that
- * is subsequently overwritten, deleted or expired: 28 to 35 bytes per key from 100,000 keys on, up to 52 bytes per key
- * from 1,000 on, and up to 52,000 bytes in total below that. Unchanged keys cost nothing. A snapshot also keeps merged
- * segments from being deleted (see {@link #pinnedBytes()}), so close it promptly.
+ * <p><b>Cost.</b> Opening and closing take microseconds, and wait for no fsync. An open snapshot uses off-heap memory,
+ * up to {@link Options#snapshotBytes()}, for every key that is subsequently overwritten, deleted or expired: 28 to 35
+ * bytes per key from 100,000 keys on, up to 52 bytes per key from 1,000 on, and up to 52,000 bytes in total below that.
+ * Unchanged keys cost nothing, and snapshots share these entries, so a write costs the same however many are open. A
+ * snapshot also keeps merged segments from being deleted (see {@link #pinnedBytes()}), so close it promptly.
  *
  * <p><b>Lifecycle.</b> Closing the snapshot or the store releases its resources. A snapshot that exceeds its memory
  * limit is invalidated, without affecting anything else. One that is garbage-collected without being closed is
- * released, and a warning with the place where it was opened goes to the {@code io.stave} logger.
+ * released, and a warning with the place where it was opened goes to the {@code io.stave} logger. If a store opens more
+ * than 1,000 snapshots per second, the first such warning may lack the place.
  *
  * <p><b>Threads.</b> A snapshot is thread-safe, but each thread needs its own cursors.
  *
@@ -165,7 +166,10 @@ public interface Snapshot extends AutoCloseable, ReadView {
     /** {@return the bytes of merged segments that this snapshot keeps on disk, possibly shared with other snapshots} */
     long pinnedBytes();
 
-    /** {@return the off-heap bytes used to track keys that have changed since this snapshot was opened} */
+    /**
+     * {@return the off-heap bytes used to track keys that have changed since this snapshot was opened} It shares them
+     * with other snapshots.
+     */
     long undoBytes();
 
     /** Releases this snapshot's resources, including the files held by its cursors. Idempotent. */

@@ -784,8 +784,8 @@ public interface Stave extends StaveReader {
 
     /**
      * Opens a point-in-time snapshot that can be read while writes and merges continue. It includes every write
-     * acknowledged before this call. Opening waits for the group of writes being committed, but does not fsync or wait
-     * for merges. It works even if the store has stopped accepting writes.
+     * acknowledged before this call. Opening waits for no fsync or merge. It works even if the store has stopped
+     * accepting writes.
      *
      * @return the snapshot, which the caller must close
      * @throws StoreClosedException if the store is closed

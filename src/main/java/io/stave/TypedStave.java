@@ -353,7 +353,7 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
     }
 
     /**
-     * {@return the number of keys} Scans the keys, so it takes linear time.
+     * {@return the number of keys} Only the first call scans them; see {@link KeySpace#size()}.
      *
      * @since 0.6
      */
@@ -414,8 +414,8 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
      * the argument; {@code removeAll} ignores elements that cannot be in the map.
      *
      * <p>Iterators and streams follow the order of the encoded keys and are weakly consistent: they read each key when
-     * they reach it and never throw {@link java.util.ConcurrentModificationException}. {@code size()}, {@code equals}
-     * and {@code hashCode} scan the whole map; {@code toString} shows the first 1,000 entries.
+     * they reach it and never throw {@link java.util.ConcurrentModificationException}. {@code equals}, {@code hashCode}
+     * and the first {@code size()} scan the whole map; {@code toString} shows the first 1,000 entries.
      *
      * @return the map; the same instance on each call
      */

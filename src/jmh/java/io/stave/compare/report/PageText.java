@@ -177,6 +177,7 @@ final class PageText {
                 ./bench publish              # this page, RESULTS.md and the README's figures: 85 minutes, 65 GB of disk
                 ./bench publish scans        # one part: in-memory, beyond-memory (needs root), scans or long-run
                 ./bench publish large-scans  # an additional part with 100 million keys
+                ./bench applications         # print the table of applications
                 ./bench report               # write the pages again from performance/results.json
                 ./bench                      # list the other commands, for more stores, workloads and sizes
                 ```

@@ -13,6 +13,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Writes the summary page of a run, a page with the other results, the charts, and the README's figures. Each result is
@@ -28,6 +30,7 @@ public final class Report {
     private static final String RESULTS = "performance/RESULTS.md";
     static final String CHART = "performance/overview.svg";
     private static final String TIME_CHART = "performance/long-run.svg";
+    private static final Pattern APPLICATIONS = Pattern.compile("(?ms)^## Applications.*?(?=^## )");
     private static final int MAX_REASON_LENGTH = 220;
 
     private static final List<Panel> PANELS = List.of(
@@ -71,7 +74,7 @@ public final class Report {
                 .findFirst()
                 .map(TimeChart::draw)
                 .orElse("");
-        String summary = summary(!chart.isEmpty(), !timeChart.isEmpty());
+        String summary = summary(!chart.isEmpty(), !timeChart.isEmpty(), applications(docs.resolve(PAGE)));
         String details = details();
         Path directory = Files.createDirectories(docs.resolve(DATA).getParent());
         run.write(docs.resolve(DATA));
@@ -91,13 +94,20 @@ public final class Report {
         new Readme(featured, docs).update(!chart.isEmpty());
     }
 
-    private String summary(boolean hasChart, boolean hasTimeChart) {
+    /** Returns the page's section with the table that {@code ./bench applications} prints, which is kept as it is. */
+    private static String applications(Path page) throws IOException {
+        Matcher section = APPLICATIONS.matcher(Files.exists(page) ? Files.readString(page) : "");
+        return section.find() ? section.group() : "";
+    }
+
+    private String summary(boolean hasChart, boolean hasTimeChart, String applications) {
         return PageText.introduction(comparisons)
                 + (hasChart ? PageText.image(CHART) : "")
                 + PageText.legend()
                 + PageText.links()
                 + sections(hasTimeChart)
                 + PageText.losses(featured)
+                + applications
                 + PageText.limits()
                 + PageText.commands();
     }

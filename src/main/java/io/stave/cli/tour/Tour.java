@@ -1,6 +1,5 @@
 package io.stave.cli.tour;
 
-import java.nio.file.FileStore;
 import io.stave.MergePolicy;
 import io.stave.MergeReport;
 import io.stave.Options;
@@ -15,6 +14,7 @@ import io.stave.cli.terminal.Units;
 import io.stave.engine.format.hint.HintFile;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -2,7 +2,6 @@ package io.stave.engine.range;
 
 import io.stave.Entry;
 import io.stave.Range;
-import io.stave.engine.read.Extent;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
