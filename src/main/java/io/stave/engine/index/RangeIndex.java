@@ -6,10 +6,7 @@ import io.stave.engine.lock.Mutex;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentNavigableMap;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -29,46 +26,24 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Locking.</b> Lookups take no lock. Changes require the publication lock, for which scans never wait: they skip
  * the change if it is busy (I11).
  *
- * <p><b>Eviction.</b> Any leaf can be dropped at any time. That happens to one that is only written, and under memory
- * pressure to one that has not been read since the last pass of a clock hand.
+ * <p>Any leaf can be dropped at any time, which {@link LeafMap} decides.
  */
 public final class RangeIndex implements IndexMemory.User {
-
-    /** After this many changes without a scan, keeping a leaf has cost as much as filling it again would. */
-    private static final int MAX_UNREAD_CHANGES = 256;
 
     /** After this many writes without any scan, the whole index is dropped, since each write has to search it. */
     private static final int MAX_UNREAD_WRITES = 1 << 22;
 
-    private static final int MAX_EVICTION_STEPS = 64;
     private static final int MAX_FILL_CHANGES = 4096;
     private static final int LOCK_SPINS = 200;
-
-    /** Holds the current leaf of one interval, so that a change of its keys need not touch the map. */
-    private static final class Slot {
-        volatile Leaf leaf;
-
-        // Scans write these without a lock, since they only guide eviction.
-        int unreadChanges;
-        boolean referenced = true;
-
-        Slot(Leaf leaf, int unreadChanges) {
-            this.leaf = leaf;
-            this.unreadChanges = unreadChanges;
-        }
-    }
 
     private final Mutex lock;
     private final LongSupplier published;
     private final IndexMemory memory;
     private final int leafKeys;
     private final FillPacer pacer;
-
-    /** By lower bound. */
-    private final ConcurrentNavigableMap<byte[], Slot> slots = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+    private final LeafMap leaves;
 
     // Written under the lock.
-    private volatile long bytes;
     private volatile long stamp;
     private volatile boolean closed;
 
@@ -78,8 +53,8 @@ public final class RangeIndex implements IndexMemory.User {
     /** Snapshots before this sequence may have keys that a sweep or a merge has removed since. */
     private long sweptAt;
 
+    /** Scans reset this without a lock. */
     private int unreadWrites;
-    private byte[] hand = {};
 
     /**
      * Creates an empty index.
@@ -92,6 +67,7 @@ public final class RangeIndex implements IndexMemory.User {
         this.published = published;
         this.memory = settings.memory();
         this.leafKeys = settings.leafKeys();
+        this.leaves = new LeafMap(lock, memory, leafKeys);
         this.pacer = new FillPacer(settings.clock());
     }
 
@@ -102,7 +78,7 @@ public final class RangeIndex implements IndexMemory.User {
     /** The estimated heap that the leaves take. */
     @Override
     public long bytes() {
-        return bytes;
+        return leaves.bytes();
     }
 
     public long limit() {
@@ -118,20 +94,8 @@ public final class RangeIndex implements IndexMemory.User {
 
     /** Returns the leaf with the keys from {@code bound} on, or with those just before it. Null is after all keys. */
     public @Nullable Leaf find(byte @Nullable [] bound, boolean before) {
-        Map.Entry<byte[], Slot> entry =
-                bound == null ? slots.lastEntry() : before ? slots.lowerEntry(bound) : slots.floorEntry(bound);
-        if (entry == null) {
-            return null;
-        }
-        Slot slot = entry.getValue();
-        Leaf leaf = slot.leaf;
-        byte[] to = leaf.to();
-        if (to != null && (bound == null || Arrays.compareUnsigned(bound, to) >= (before ? 1 : 0))) {
-            return null;
-        }
-        if (slot.unreadChanges != 0 || !slot.referenced || unreadWrites != 0) { // spares the cache lines
-            slot.unreadChanges = 0;
-            slot.referenced = true;
+        Leaf leaf = leaves.find(bound, before);
+        if (leaf != null && unreadWrites != 0) { // spares the cache line
             unreadWrites = 0;
         }
         return leaf;
@@ -141,10 +105,7 @@ public final class RangeIndex implements IndexMemory.User {
     public void dropExpired(Leaf leaf, long time) {
         if (tryLock()) {
             try {
-                Slot slot = slots.get(leaf.from());
-                if (slot != null) {
-                    update(slot, slot.leaf.withoutExpired(time));
-                }
+                leaves.dropExpired(leaf.from(), time);
             } catch (OutOfMemoryError e) {
                 clear();
             } finally {
@@ -180,23 +141,13 @@ public final class RangeIndex implements IndexMemory.User {
             if (closed || fill != null || find(bound, before) != null) {
                 return null;
             }
-            Fill started = before ? new Fill(endBefore(bound), bound, start, evicts) : gapFrom(bound, start, evicts);
+            byte[] from = before ? leaves.gapStart(bound) : Objects.requireNonNull(bound);
+            Fill started = new Fill(from, before ? bound : leaves.gapEnd(from), start, evicts);
             fill = started;
             return started;
         } finally {
             lock.unlock();
         }
-    }
-
-    private byte[] endBefore(byte @Nullable [] bound) {
-        Map.Entry<byte[], Slot> previous = bound == null ? slots.lastEntry() : slots.lowerEntry(bound);
-        return previous == null
-                ? new byte[0]
-                : Objects.requireNonNull(previous.getValue().leaf.to());
-    }
-
-    private Fill gapFrom(byte @Nullable [] bound, long start, boolean evicts) {
-        return new Fill(Objects.requireNonNull(bound), slots.higherKey(bound), start, evicts);
     }
 
     /** The filling of a gap, of which there is one at a time. Its thread scans the gap, and must then close it. */
@@ -244,7 +195,8 @@ public final class RangeIndex implements IndexMemory.User {
             }
             try {
                 if (!closed && !missedChanges) {
-                    add(catchUp(scanned));
+                    memory.register(RangeIndex.this);
+                    leaves.add(catchUp(scanned));
                 }
             } catch (OutOfMemoryError e) {
                 clear();
@@ -259,8 +211,8 @@ public final class RangeIndex implements IndexMemory.User {
                 Leaf changed = contains(leaf.from(), leaf.to(), change.key()) ? leaf.with(change, true) : null;
                 leaf = changed == null ? leaf : changed;
             }
-            return leaf.valid(
-                    new Leaf.Validity(published.getAsLong(), Math.max(published.getAsLong(), sweptAt), Long.MIN_VALUE));
+            long sequence = published.getAsLong();
+            return leaf.valid(new Leaf.Validity(sequence, Math.max(sequence, sweptAt), Long.MIN_VALUE));
         }
 
         @Override
@@ -274,21 +226,13 @@ public final class RangeIndex implements IndexMemory.User {
         return Arrays.compareUnsigned(from, key) <= 0 && (to == null || Arrays.compareUnsigned(key, to) < 0);
     }
 
-    private void add(Leaf leaf) {
-        memory.register(this);
-        List<Leaf> parts = leaf.split(leafKeys);
-        parts.forEach(part -> put(part, 0));
-        joinNeighbors(parts.get(parts.size() - 1).from());
-        joinNeighbors(leaf.from());
-    }
-
     // ---- writers
 
     /** Called before a group becomes visible. If it returns true, the group's changes and its end must be reported. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // under the lock
     public boolean beginGroup() {
         assert lock.isHeldByCurrentThread();
-        boolean concerned = bytes > 0 || fill != null;
+        boolean concerned = leaves.bytes() > 0 || fill != null;
         if (concerned) {
             stamp++;
         }
@@ -309,17 +253,10 @@ public final class RangeIndex implements IndexMemory.User {
         if (running != null) {
             running.record(change);
         }
-        Map.Entry<byte[], Slot> entry = slots.floorEntry(change.key());
-        Slot slot = entry == null ? null : entry.getValue();
-        Leaf changed = slot != null && slot.leaf.endsAfter(change.key()) ? slot.leaf.with(change, visible) : null;
         if (++unreadWrites > MAX_UNREAD_WRITES) {
             clear();
-        } else if (slot != null && changed != null) {
-            if (++slot.unreadChanges > MAX_UNREAD_CHANGES) {
-                remove(slot);
-            } else {
-                update(slot, changed);
-            }
+        } else {
+            leaves.apply(change, visible);
         }
     }
 
@@ -334,79 +271,16 @@ public final class RangeIndex implements IndexMemory.User {
         sweptAt = published.getAsLong() + 1;
     }
 
-    // ---- the map
+    // ---- memory
 
-    /** Replaces a leaf by one with the same bounds. */
-    private void update(Slot slot, Leaf leaf) {
-        long growth = leaf.bytes() - slot.leaf.bytes();
-        slot.leaf = leaf;
-        if (!account(growth) && growth > 0) {
-            remove(slot);
-            return;
-        }
-        List<Leaf> parts = leaf.split(leafKeys);
-        for (int i = parts.size() - 1; i >= 0 && parts.size() > 1; i--) { // last to first, so that no gap appears
-            put(parts.get(i), slot.unreadChanges);
-        }
-        if (leaf.count() == 0) {
-            joinNeighbors(leaf.from());
-        }
-    }
-
-    /** Keeps the gaps between fills, and the consumed head of a queue, from becoming many tiny leaves. */
-    private void joinNeighbors(byte[] key) {
-        Map.Entry<byte[], Slot> own = slots.floorEntry(key);
-        join(own, slots.higherEntry(own.getKey()));
-        join(slots.lowerEntry(own.getKey()), slots.floorEntry(key));
-    }
-
-    private void join(Map.@Nullable Entry<byte[], Slot> first, Map.@Nullable Entry<byte[], Slot> second) {
-        if (first == null || second == null) {
-            return;
-        }
-        Leaf joined = first.getValue().leaf.joined(second.getValue().leaf, leafKeys);
-        if (joined != null) {
-            put(joined, Math.min(first.getValue().unreadChanges, second.getValue().unreadChanges));
-            remove(second.getValue());
-        }
-    }
-
-    private void put(Leaf leaf, int unreadChanges) {
-        Slot replaced = slots.put(leaf.from(), new Slot(leaf, unreadChanges));
-        account(leaf.bytes() - (replaced == null ? 0 : replaced.leaf.bytes()));
-    }
-
-    private void remove(Slot slot) {
-        slots.remove(slot.leaf.from());
-        account(-slot.leaf.bytes());
-    }
-
-    @SuppressWarnings("NonAtomicVolatileUpdate") // under the lock
-    private boolean account(long growth) {
-        assert lock.isHeldByCurrentThread();
-        bytes += growth;
-        return memory.add(growth);
-    }
-
-    /** Advances the clock hand, unless a writer is busy. */
     @Override
     public void evict() {
-        if (!tryLock()) {
-            return;
-        }
-        try {
-            for (int i = 0; i < MAX_EVICTION_STEPS && !memory.hasRoom() && !slots.isEmpty(); i++) {
-                Map.Entry<byte[], Slot> next = slots.higherEntry(hand);
-                Slot slot = (next == null ? slots.firstEntry() : next).getValue();
-                hand = slot.leaf.from();
-                if (slot.referenced) {
-                    slot.referenced = false;
-                } else {
-                    remove(slot);
-                }
+        if (tryLock()) {
+            try {
+                leaves.evict();
+            } finally {
+                lock.unlock();
             }
-        } finally {
-            lock.unlock();
         }
     }
 
@@ -416,8 +290,7 @@ public final class RangeIndex implements IndexMemory.User {
         if (running != null) {
             running.missedChanges = true;
         }
-        slots.clear();
-        account(-bytes);
+        leaves.clear();
         unreadWrites = 0;
         memory.unregister(this);
     }

@@ -1,0 +1,197 @@
+package io.stave.engine.index;
+
+import io.stave.engine.common.IndexMemory;
+import io.stave.engine.lock.Mutex;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The leaves of a {@link RangeIndex}, which cover disjoint intervals. Splits and joins them, accounts for their memory,
+ * and drops those that are only written or, under memory pressure, have not been read since the last pass of a clock
+ * hand. Lookups take no lock, and changes require the publication lock.
+ */
+final class LeafMap {
+
+    /** After this many changes without a scan, keeping a leaf has cost as much as filling it again would. */
+    private static final int MAX_UNREAD_CHANGES = 256;
+
+    private static final int MAX_EVICTION_STEPS = 64;
+
+    /** Holds the current leaf of one interval, so that a change of its keys need not touch the map. */
+    private static final class Slot {
+        volatile Leaf leaf;
+
+        // Scans write these without a lock, since they only guide eviction.
+        int unreadChanges;
+        boolean referenced = true;
+
+        Slot(Leaf leaf, int unreadChanges) {
+            this.leaf = leaf;
+            this.unreadChanges = unreadChanges;
+        }
+    }
+
+    private final Mutex lock;
+    private final IndexMemory memory;
+    private final int leafKeys;
+
+    /** By lower bound. */
+    private final ConcurrentNavigableMap<byte[], Slot> slots = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+
+    private volatile long bytes;
+    private byte[] hand = {};
+
+    LeafMap(Mutex lock, IndexMemory memory, int leafKeys) {
+        this.lock = lock;
+        this.memory = memory;
+        this.leafKeys = leafKeys;
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    /** See {@link RangeIndex#find}. */
+    @Nullable
+    Leaf find(byte @Nullable [] bound, boolean before) {
+        Map.Entry<byte[], Slot> entry = before || bound == null ? lastBefore(bound) : slots.floorEntry(bound);
+        if (entry == null) {
+            return null;
+        }
+        Slot slot = entry.getValue();
+        Leaf leaf = slot.leaf;
+        byte[] to = leaf.to();
+        if (to != null && (bound == null || Arrays.compareUnsigned(bound, to) >= (before ? 1 : 0))) {
+            return null;
+        }
+        if (slot.unreadChanges != 0 || !slot.referenced) { // spares the cache line
+            slot.unreadChanges = 0;
+            slot.referenced = true;
+        }
+        return leaf;
+    }
+
+    private Map.@Nullable Entry<byte[], Slot> lastBefore(byte @Nullable [] bound) {
+        return bound == null ? slots.lastEntry() : slots.lowerEntry(bound);
+    }
+
+    /** Returns the start of the gap that ends at this bound. */
+    byte[] gapStart(byte @Nullable [] end) {
+        Map.Entry<byte[], Slot> previous = lastBefore(end);
+        return previous == null
+                ? new byte[0]
+                : Objects.requireNonNull(previous.getValue().leaf.to());
+    }
+
+    /** Returns the end of the gap that starts at this bound, or null if it has none. */
+    byte @Nullable [] gapEnd(byte[] start) {
+        return slots.higherKey(start);
+    }
+
+    /** Adds a leaf in a gap. */
+    void add(Leaf leaf) {
+        List<Leaf> parts = leaf.split(leafKeys);
+        parts.forEach(part -> put(part, 0));
+        joinNeighbors(parts.get(parts.size() - 1).from());
+        joinNeighbors(leaf.from());
+    }
+
+    /** Applies a change to the leaf of its key, if there is one; see {@link Leaf#with}. */
+    void apply(KeyChange change, boolean visible) {
+        Map.Entry<byte[], Slot> entry = slots.floorEntry(change.key());
+        Slot slot = entry == null ? null : entry.getValue();
+        Leaf changed = slot != null && slot.leaf.endsAfter(change.key()) ? slot.leaf.with(change, visible) : null;
+        if (slot == null || changed == null) {
+            return;
+        }
+        if (++slot.unreadChanges > MAX_UNREAD_CHANGES) {
+            remove(slot);
+        } else {
+            update(slot, changed);
+        }
+    }
+
+    /** Drops the expired keys of the leaf that starts at this bound, if there still is one. */
+    void dropExpired(byte[] from, long time) {
+        Slot slot = slots.get(from);
+        if (slot != null) {
+            update(slot, slot.leaf.withoutExpired(time));
+        }
+    }
+
+    /** Replaces a leaf by one with the same bounds. */
+    private void update(Slot slot, Leaf leaf) {
+        long growth = leaf.bytes() - slot.leaf.bytes();
+        slot.leaf = leaf;
+        if (!account(growth) && growth > 0) {
+            remove(slot);
+            return;
+        }
+        List<Leaf> parts = leaf.split(leafKeys);
+        for (int i = parts.size() - 1; i >= 0 && parts.size() > 1; i--) { // last to first, so that no gap appears
+            put(parts.get(i), slot.unreadChanges);
+        }
+        if (leaf.count() == 0) {
+            joinNeighbors(leaf.from());
+        }
+    }
+
+    /** Keeps the gaps between fills, and the consumed head of a queue, from becoming many tiny leaves. */
+    private void joinNeighbors(byte[] key) {
+        Map.Entry<byte[], Slot> own = slots.floorEntry(key);
+        join(own, slots.higherEntry(own.getKey()));
+        join(slots.lowerEntry(own.getKey()), slots.floorEntry(key));
+    }
+
+    private void join(Map.@Nullable Entry<byte[], Slot> first, Map.@Nullable Entry<byte[], Slot> second) {
+        if (first == null || second == null) {
+            return;
+        }
+        Leaf joined = first.getValue().leaf.joined(second.getValue().leaf, leafKeys);
+        if (joined != null) {
+            put(joined, Math.min(first.getValue().unreadChanges, second.getValue().unreadChanges));
+            remove(second.getValue());
+        }
+    }
+
+    private void put(Leaf leaf, int unreadChanges) {
+        Slot replaced = slots.put(leaf.from(), new Slot(leaf, unreadChanges));
+        account(leaf.bytes() - (replaced == null ? 0 : replaced.leaf.bytes()));
+    }
+
+    private void remove(Slot slot) {
+        slots.remove(slot.leaf.from());
+        account(-slot.leaf.bytes());
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // under the lock
+    private boolean account(long growth) {
+        assert lock.isHeldByCurrentThread();
+        bytes += growth;
+        return memory.add(growth);
+    }
+
+    /** Advances the clock hand until there is room, but by a limited number of steps. */
+    void evict() {
+        for (int i = 0; i < MAX_EVICTION_STEPS && !memory.hasRoom() && !slots.isEmpty(); i++) {
+            Map.Entry<byte[], Slot> next = slots.higherEntry(hand);
+            Slot slot = (next == null ? slots.firstEntry() : next).getValue();
+            hand = slot.leaf.from();
+            if (slot.referenced) {
+                slot.referenced = false;
+            } else {
+                remove(slot);
+            }
+        }
+    }
+
+    void clear() {
+        slots.clear();
+        account(-bytes);
+    }
+}
