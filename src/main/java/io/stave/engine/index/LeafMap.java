@@ -4,10 +4,7 @@ import io.stave.engine.common.IndexMemory;
 import io.stave.engine.lock.Mutex;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentNavigableMap;
-import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +38,7 @@ final class LeafMap {
     private final int leafKeys;
 
     /** By lower bound. */
-    private final ConcurrentNavigableMap<byte[], Slot> slots = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+    private final ChunkedMap<Slot> slots = new ChunkedMap<>();
 
     private volatile long bytes;
     private byte[] hand = {};
@@ -59,11 +56,10 @@ final class LeafMap {
     /** See {@link RangeIndex#find}. */
     @Nullable
     Leaf find(byte @Nullable [] bound, boolean before) {
-        Map.Entry<byte[], Slot> entry = before || bound == null ? lastBefore(bound) : slots.floorEntry(bound);
-        if (entry == null) {
+        Slot slot = slots.last(bound, !before);
+        if (slot == null) {
             return null;
         }
-        Slot slot = entry.getValue();
         Leaf leaf = slot.leaf;
         byte[] to = leaf.to();
         if (to != null && (bound == null || Arrays.compareUnsigned(bound, to) >= (before ? 1 : 0))) {
@@ -76,21 +72,16 @@ final class LeafMap {
         return leaf;
     }
 
-    private Map.@Nullable Entry<byte[], Slot> lastBefore(byte @Nullable [] bound) {
-        return bound == null ? slots.lastEntry() : slots.lowerEntry(bound);
-    }
-
     /** Returns the start of the gap that ends at this bound. */
     byte[] gapStart(byte @Nullable [] end) {
-        Map.Entry<byte[], Slot> previous = lastBefore(end);
-        return previous == null
-                ? new byte[0]
-                : Objects.requireNonNull(previous.getValue().leaf.to());
+        Slot previous = slots.last(end, false);
+        return previous == null ? new byte[0] : Objects.requireNonNull(previous.leaf.to());
     }
 
     /** Returns the end of the gap that starts at this bound, or null if it has none. */
     byte @Nullable [] gapEnd(byte[] start) {
-        return slots.higherKey(start);
+        Slot next = slots.firstAfter(start);
+        return next == null ? null : next.leaf.from();
     }
 
     /** Adds a leaf in a gap. */
@@ -103,8 +94,7 @@ final class LeafMap {
 
     /** Applies a change to the leaf of its key, if there is one; see {@link Leaf#with}. */
     void apply(KeyChange change, boolean visible) {
-        Map.Entry<byte[], Slot> entry = slots.floorEntry(change.key());
-        Slot slot = entry == null ? null : entry.getValue();
+        Slot slot = slots.last(change.key(), true);
         Leaf changed = slot != null && slot.leaf.endsAfter(change.key()) ? slot.leaf.with(change, visible) : null;
         if (slot == null || changed == null) {
             return;
@@ -116,10 +106,10 @@ final class LeafMap {
         }
     }
 
-    /** Drops the expired keys of the leaf that starts at this bound, if there still is one. */
+    /** Drops the expired keys of the leaf that has this bound, if there still is one. */
     void dropExpired(byte[] from, long time) {
-        Slot slot = slots.get(from);
-        if (slot != null) {
+        Slot slot = slots.last(from, true);
+        if (slot != null && slot.leaf.endsAfter(from)) {
             update(slot, slot.leaf.withoutExpired(time));
         }
     }
@@ -143,29 +133,29 @@ final class LeafMap {
 
     /** Keeps the gaps between fills, and the consumed head of a queue, from becoming many tiny leaves. */
     private void joinNeighbors(byte[] key) {
-        Map.Entry<byte[], Slot> own = slots.floorEntry(key);
-        join(own, slots.higherEntry(own.getKey()));
-        join(slots.lowerEntry(own.getKey()), slots.floorEntry(key));
+        join(slots.last(key, true), slots.firstAfter(key));
+        Slot own = Objects.requireNonNull(slots.last(key, true));
+        join(slots.last(own.leaf.from(), false), own);
     }
 
-    private void join(Map.@Nullable Entry<byte[], Slot> first, Map.@Nullable Entry<byte[], Slot> second) {
+    private void join(@Nullable Slot first, @Nullable Slot second) {
         if (first == null || second == null) {
             return;
         }
-        Leaf joined = first.getValue().leaf.joined(second.getValue().leaf, leafKeys);
+        Leaf joined = first.leaf.joined(second.leaf, leafKeys);
         if (joined != null) {
-            put(joined, Math.min(first.getValue().unreadChanges, second.getValue().unreadChanges));
-            remove(second.getValue());
+            put(joined, Math.min(first.unreadChanges, second.unreadChanges));
+            remove(second);
         }
     }
 
     private void put(Leaf leaf, int unreadChanges) {
-        Slot replaced = slots.put(leaf.from(), new Slot(leaf, unreadChanges));
+        Slot replaced = slots.set(leaf.from(), new Slot(leaf, unreadChanges));
         account(leaf.bytes() - (replaced == null ? 0 : replaced.leaf.bytes()));
     }
 
     private void remove(Slot slot) {
-        slots.remove(slot.leaf.from());
+        slots.set(slot.leaf.from(), null);
         account(-slot.leaf.bytes());
     }
 
@@ -178,9 +168,9 @@ final class LeafMap {
 
     /** Advances the clock hand until there is room, but by a limited number of steps. */
     void evict() {
-        for (int i = 0; i < MAX_EVICTION_STEPS && !memory.hasRoom() && !slots.isEmpty(); i++) {
-            Map.Entry<byte[], Slot> next = slots.higherEntry(hand);
-            Slot slot = (next == null ? slots.firstEntry() : next).getValue();
+        for (int i = 0; i < MAX_EVICTION_STEPS && !memory.hasRoom() && bytes > 0; i++) {
+            Slot next = slots.firstAfter(hand);
+            Slot slot = next == null ? Objects.requireNonNull(slots.firstAfter(null)) : next;
             hand = slot.leaf.from();
             if (slot.referenced) {
                 slot.referenced = false;

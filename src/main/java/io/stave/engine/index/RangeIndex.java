@@ -30,8 +30,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RangeIndex implements IndexMemory.User {
 
-    /** After this many writes without any scan, the whole index is dropped, since each write has to search it. */
-    private static final int MAX_UNREAD_WRITES = 1 << 22;
+    // The whole index is dropped once the writes since the last scan have cost about as much as filling it again would.
+    private static final int BYTES_PER_UNREAD_WRITE = 64;
+    private static final int MIN_UNREAD_WRITES = 1 << 16;
 
     private static final int MAX_FILL_CHANGES = 4096;
     private static final int LOCK_SPINS = 200;
@@ -253,7 +254,7 @@ public final class RangeIndex implements IndexMemory.User {
         if (running != null) {
             running.record(change);
         }
-        if (++unreadWrites > MAX_UNREAD_WRITES) {
+        if (++unreadWrites > MIN_UNREAD_WRITES + leaves.bytes() / BYTES_PER_UNREAD_WRITE) {
             clear();
         } else {
             leaves.apply(change, visible);
@@ -278,6 +279,8 @@ public final class RangeIndex implements IndexMemory.User {
         if (tryLock()) {
             try {
                 leaves.evict();
+            } catch (OutOfMemoryError e) {
+                clear();
             } finally {
                 lock.unlock();
             }

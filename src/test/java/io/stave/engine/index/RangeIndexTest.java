@@ -291,6 +291,18 @@ class RangeIndexTest {
     }
 
     @Test
+    void indexIsDroppedWhenScansHaveStopped() {
+        index(store, 100, 200);
+        for (int round = 0; round < 70; round++) {
+            Batch batch = new Batch();
+            manyNewKeys().limit(1000).forEach(number -> batch.put(key(number), new byte[0]));
+            store.apply(batch);
+            assertTrue(round > 60 || indexBytes(store) > 0);
+        }
+        assertEquals(0, indexBytes(store));
+    }
+
+    @Test
     void consumedQueueLeavesNoEmptyLeavesBehind() {
         index(store, 0, END);
         for (int i = 0; i < END; i += 10) {
