@@ -58,12 +58,14 @@ public final class TurnQueue {
 
     private final long turnNanos;
     private final long retryNanos;
+    private final long unqueuedNanos;
 
     public TurnQueue() {
-        this(TURN_NANOS, RETRY_NANOS);
+        this(TURN_NANOS, RETRY_NANOS, UNQUEUED_NANOS);
     }
 
-    TurnQueue(long turnNanos, long retryNanos) {
+    TurnQueue(long turnNanos, long retryNanos, long unqueuedNanos) {
+        this.unqueuedNanos = unqueuedNanos;
         this.turnNanos = turnNanos;
         this.retryNanos = retryNanos;
     }
@@ -131,7 +133,7 @@ public final class TurnQueue {
 
         /** Claims what a failed attempt has read and written, and waits until the next one may start. */
         void afterConflict(TransactionAttempt attempt, int conflicts) {
-            if (claim == null && System.nanoTime() - began < UNQUEUED_NANOS) {
+            if (claim == null && System.nanoTime() - began < unqueuedNanos) {
                 return;
             }
             if (claim != null && System.nanoTime() - heldSince >= retryNanos) {

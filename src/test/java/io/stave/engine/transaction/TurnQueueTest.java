@@ -20,7 +20,7 @@ class TurnQueueTest {
     private static final long DAY = TimeUnit.DAYS.toNanos(1);
 
     private final Stave store = Engine.open(new SimulatedDirectory(), Options.defaults(), false);
-    private final TurnQueue endless = new TurnQueue(DAY, DAY);
+    private final TurnQueue endless = new TurnQueue(DAY, DAY, 0);
 
     @AfterEach
     void close() {
@@ -85,7 +85,7 @@ class TurnQueueTest {
 
     @Test
     void slowHolderDelaysOnlyTheFirstWaiter() {
-        TurnQueue queue = new TurnQueue(1, 1);
+        TurnQueue queue = new TurnQueue(1, 1, 0);
         try (Turn slow = holding(queue, attempt(1, 1))) {
             assertTrue(mustWait(queue, attempt(1, 1)));
             holding(queue, attempt(1, 1)).close();
@@ -99,7 +99,7 @@ class TurnQueueTest {
     /** Each attempt is far shorter than a turn, so only going to the end of the queue lets the waiter in. */
     @Test
     void holderThatKeepsLosingLetsWaitersGoFirstAndIsThenNotOvertaken() throws Exception {
-        TurnQueue queue = new TurnQueue(DAY, 0);
+        TurnQueue queue = new TurnQueue(DAY, 0, 0);
         try (Turn loser = holding(queue, attempt(1, 2))) {
             Background<Turn> waiter =
                     Background.run(() -> holding(queue, attempt(2, 3))).awaitWaiting();
