@@ -551,7 +551,8 @@ public interface Stave extends StaveReader {
         return RetryLoop.transaction(
                 this,
                 options,
-                attempt -> function.apply(new Transaction(this, attempt, attempt::write, attempt::deleteRange)));
+                attempt -> function.apply(
+                        new Transaction(this, attempt, attempt::write, attempt::deleteRange, attempt::hasPassed)));
     }
 
     /**

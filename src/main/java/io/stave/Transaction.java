@@ -1,6 +1,8 @@
 package io.stave;
 
+import java.time.Instant;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,8 +97,10 @@ public final class Transaction implements ReadView {
     private final ReadView reads;
     private final Writes writes;
     private final RangeDeletes rangeDeletes;
+    private final Predicate<Instant> passed;
 
-    Transaction(Stave store, ReadView reads, Writes writes, RangeDeletes rangeDeletes) {
+    Transaction(Stave store, ReadView reads, Writes writes, RangeDeletes rangeDeletes, Predicate<Instant> passed) {
+        this.passed = passed;
         this.store = store;
         this.reads = reads;
         this.writes = writes;
@@ -335,5 +339,9 @@ public final class Transaction implements ReadView {
             throw new IllegalArgumentException(space + " belongs to another store than this transaction");
         }
         return space;
+    }
+
+    boolean hasPassed(Instant expiry) {
+        return passed.test(expiry);
     }
 }

@@ -172,13 +172,16 @@ public final class TransactionTable<K, V> implements TypedReader<K, V> {
      * Changes the expiry of a key, by reading its value and writing it again.
      *
      * @param key the key
-     * @param expiry the new expiry, or null to never expire
-     * @return whether the key is present
+     * @param expiry the new expiry, or null to never expire. An instant in the past deletes the key
+     * @return whether the key was present
+     * @throws IllegalArgumentException if the value exceeds {@value Stave#MAX_VALUE_LENGTH} bytes
      */
     public boolean setExpiry(K key, @Nullable Instant expiry) {
         byte[] stored = storeKey(key);
         byte[] value = tx.get(stored);
-        if (value != null) {
+        if (value != null && expiry != null && tx.hasPassed(expiry)) {
+            tx.delete(stored);
+        } else if (value != null) {
             tx.put(stored, value, WriteOptions.defaults().expiry(expiry));
         }
         return value != null;

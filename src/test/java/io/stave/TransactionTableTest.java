@@ -161,4 +161,15 @@ class TransactionTableTest {
         assertThrows(IllegalStateException.class, () -> leaked.put("a", 0L));
         assertThrows(IllegalStateException.class, leaked::clear);
     }
+
+    @Test
+    void expiryInThePastTakesEffectAtOnce() {
+        table.put("a", 5L);
+        store.runInTransaction(tx -> {
+            assertTrue(tx.on(table).setExpiry("a", Instant.EPOCH));
+            assertFalse(tx.on(table).contains("a"));
+            tx.on(table).increment("a", 1);
+        });
+        assertEquals(1L, table.get("a"));
+    }
 }

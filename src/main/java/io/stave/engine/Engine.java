@@ -434,6 +434,7 @@ public final class Engine extends AbstractStoreReader
             throw new StoreIOException(
                     "closing " + components.directory.path() + " failed: " + FileErrors.describe(e), e);
         } finally {
+            transactions.turns().close();
             closeRanges();
         }
     }

@@ -79,6 +79,19 @@ class ExportTest {
     }
 
     @Test
+    void fileOfAStoreIsNeverReplaced() throws IOException {
+        try (Stream<Path> files = Files.list(store)) {
+            for (Path own : files.filter(Files::isRegularFile).toList()) {
+                CommandResult run = CommandResult.of("export", store, own);
+                assertEquals(2, run.code(), own + ": " + run.err());
+            }
+        }
+        assertEquals(
+                0,
+                CommandResult.of("export", store, store.resolve("export.json")).code());
+    }
+
+    @Test
     void uncommittedOutputLeavesNoTrace() throws IOException {
         for (Path target : List.of(file, file.resolveSibling("new"))) {
             try (OutputFile out = OutputFile.open(target)) {

@@ -73,7 +73,7 @@ public abstract class FormatOption {
         if (type() == ByteEncoding.AUTO && ByteEncoding.text(data) == null) { // the format of the type string
             throw usage("invalid " + noun
                     + ": '0x' and hexadecimal digits stand for bytes, and these are not a UTF-8 string; to store the text itself, pass --utf8 instead of --"
-                    + noun + "-type");
+                    + noun + "-type, which overrides it");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.stave.cli.common;
 
+import io.stave.cli.terminal.ExitCode;
 import io.stave.engine.io.DurableFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -8,7 +9,9 @@ import java.io.OutputStream;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -28,6 +31,9 @@ public final class OutputFile implements Closeable {
     /** Where {@code /dev/stdout} leads. A descriptor would keep referring to a file that was replaced. */
     private static final Pattern DESCRIPTORS = Pattern.compile("/dev/fd|/proc/.+/fd");
 
+    private static final Pattern STORE_FILE = Pattern.compile(
+            "MANIFEST|MERGED|CHECKPOINT|RESERVE|STATS|BACKLOG|LOCK|OWNER|.+\\.(seg|blob|upload|hint|table)");
+
     private final Path target;
     private final @Nullable Path temporary;
     private final OutputStream out;
@@ -42,7 +48,12 @@ public final class OutputFile implements Closeable {
     public static OutputFile open(Path file) throws IOException {
         Path target = replaceable(file);
         if (target == null) {
-            return new OutputFile(file, null, Files.newOutputStream(file));
+            // A descriptor may be a file that the shell has opened for appending.
+            OpenOption mode = Files.isRegularFile(file) ? StandardOpenOption.APPEND : StandardOpenOption.CREATE;
+            return new OutputFile(file, null, Files.newOutputStream(file, mode));
+        }
+        if (isOfAStore(target)) {
+            throw new CommandException(ExitCode.USAGE, file + " is a file of a store: choose another name");
         }
         if (Files.exists(target) && !Files.isWritable(target)) {
             throw new AccessDeniedException(file.toString());
@@ -50,6 +61,13 @@ public final class OutputFile implements Closeable {
         Path temporary = createTemporary(target);
         temporary.toFile().deleteOnExit(); // for Ctrl-C
         return new OutputFile(target, temporary, Files.newOutputStream(temporary));
+    }
+
+    private static boolean isOfAStore(Path file) throws IOException {
+        Path directory = file.toAbsolutePath().resolveSibling(".");
+        return STORE_FILE.matcher(String.valueOf(file.getFileName())).matches()
+                && Files.isReadable(directory)
+                && StorePaths.isStore(directory);
     }
 
     /** Follows links to a regular file or an unused name. Returns null if they lead to anything else. */
@@ -93,6 +111,11 @@ public final class OutputFile implements Closeable {
     /** Returns the unbuffered stream for the content. */
     public OutputStream stream() {
         return out;
+    }
+
+    /** Whether the target is a pipe, a device or a descriptor, which may be the standard output. */
+    public boolean isStream() {
+        return temporary == null;
     }
 
     /** Whether {@link #commit} would discard earlier content. */

@@ -52,9 +52,10 @@ public final class ReportCommand extends StoreCommand {
         try (OutputFile out = OutputFile.open(target)) {
             out.stream().write(page);
             out.commit();
+            progress.close();
+            (out.isStream() ? terminal.err() : terminal.out())
+                    .println("wrote " + target + ", " + Units.bytes(page.length));
         }
-        progress.close();
-        terminal.out().println("wrote " + target + ", " + Units.bytes(page.length));
         return found.exitCode();
     }
 }

@@ -108,7 +108,7 @@ public final class DiskSpace {
         this.events = events;
         this.logger = new StoreLog(directory.path());
         this.round = new MergeSpace(directory);
-        this.links = new HardLinks(directory, segments);
+        this.links = new HardLinks(directory, segments::list);
     }
 
     private DiskShares shares() {

@@ -1,10 +1,10 @@
 package io.stave.engine.disk;
 
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,17 +19,17 @@ public final class HardLinks {
     private record Count(long bytes, long nanos) {}
 
     private final StoreDirectory directory;
-    private final LiveSegments segments;
+    private final Supplier<List<Segment>> segments;
     private volatile @Nullable Count last;
 
-    HardLinks(StoreDirectory directory, LiveSegments segments) {
+    public HardLinks(StoreDirectory directory, Supplier<List<Segment>> segments) {
         this.directory = directory;
         this.segments = segments;
     }
 
     /** Returns the segments that are linked now. */
     public List<Segment> find() {
-        List<Segment> linked = segments.list().stream()
+        List<Segment> linked = segments.get().stream()
                 .filter(segment -> segment.state() == Segment.State.SEALED && directory.isLinked(segment.name()))
                 .toList();
         last = new Count(length(linked), System.nanoTime());

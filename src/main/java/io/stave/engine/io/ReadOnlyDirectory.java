@@ -53,6 +53,11 @@ public final class ReadOnlyDirectory implements StoreDirectory {
     }
 
     @Override
+    public boolean isLinked(String name) {
+        return files.isLinked(name);
+    }
+
+    @Override
     public boolean exists(String name) throws IOException {
         return files.exists(name);
     }

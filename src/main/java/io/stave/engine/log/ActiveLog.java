@@ -1,6 +1,7 @@
 package io.stave.engine.log;
 
 import io.stave.StaveException;
+import io.stave.StoreFullException;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.Counters;
 import io.stave.engine.common.EventDispatcher;
@@ -137,10 +138,15 @@ public final class ActiveLog implements AutoCloseable {
     }
 
     private StaveException failed(IOException e) {
+        String doing = "appending to " + directory.path();
         if (e instanceof NoSpaceException) {
             space.refused();
+            String advice = space.links().advice();
+            if (advice != null) {
+                return new StoreFullException(doing, " The write was undone." + advice, e);
+            }
         }
-        return Failures.translate("appending to " + directory.path(), e, errorHandler);
+        return Failures.translate(doing, e, errorHandler);
     }
 
     private SegmentAppender appenderFor(GroupRecords group, long bytes) throws IOException {

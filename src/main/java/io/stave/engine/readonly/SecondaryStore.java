@@ -16,6 +16,7 @@ import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.ProgressMeter;
 import io.stave.engine.common.StoreLog;
+import io.stave.engine.disk.HardLinks;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.manifest.ManifestPoller;
@@ -127,7 +128,8 @@ public final class SecondaryStore {
         this.firstLoad = view.load();
         this.blobFiles = new BlobFiles(directory, events, true);
         Counters counters = new Counters();
-        this.stats = new StatsReport(counters, firstLoad::report, () -> 0);
+        HardLinks links = new HardLinks(directory, () -> this.view.segments().list());
+        this.stats = new StatsReport(counters, firstLoad::report, links::bytes);
         ReadContext reading =
                 new ReadContext(directory, hash, view.keydir(), view.segments(), epoch, clock, events, blobFiles);
         this.reads = new ReadPath(reading, counters);

@@ -14,6 +14,7 @@ import io.stave.engine.read.ValueChannel;
 import io.stave.engine.read.VersionedValue;
 import io.stave.engine.write.ReadSet;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -125,6 +126,11 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
         return stored.isPresent()
                 ? WriteOptions.defaults().expiry(ExpiryClock.instant(stored.expiry()))
                 : options.keepExpiry(false);
+    }
+
+    /** Whether the store's clock has reached this expiry. */
+    public boolean hasPassed(Instant expiry) {
+        return !expiry.isAfter(Instant.ofEpochMilli(backend.clock().now()));
     }
 
     /** Buffers a delete of each key in a range, or of none if they would not fit. Returns their number. */

@@ -49,6 +49,9 @@ public final class TurnQueue {
     private static final long UNQUEUED_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
     private static final long SPIN_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
+    /** An attempt that takes this long is too expensive to repeat that often, and claims whole ranges at once. */
+    private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
     private static final long NO_TICKET = Long.MAX_VALUE;
     private static final AtomicLong TICKETS = new AtomicLong();
 
@@ -59,6 +62,7 @@ public final class TurnQueue {
     private final long turnNanos;
     private final long retryNanos;
     private final long unqueuedNanos;
+    private volatile boolean closed;
 
     public TurnQueue() {
         this(TURN_NANOS, RETRY_NANOS, UNQUEUED_NANOS);
@@ -80,11 +84,18 @@ public final class TurnQueue {
         return new Turn(store, outer == null ? NO_TICKET : outer.ticket());
     }
 
+    /** Ends all waits, now and later. The store is closed, so the calls fail when they go on. */
+    public void close() {
+        closed = true;
+        claims.forEach(Claim::release);
+    }
+
     /** One call's place in the queue, across all its attempts. Used only by the thread of that call. */
     final class Turn implements AutoCloseable {
         private final Object store;
         private final long outerTicket;
         private final long began = System.nanoTime();
+        private long attemptBegan = began;
         private Footprint footprint = Footprint.NONE;
         private @Nullable Claim claim;
 
@@ -144,7 +155,8 @@ public final class TurnQueue {
         }
 
         private void await(TransactionAttempt attempt, int conflicts) {
-            footprint = footprint.with(attempt, conflicts >= CONFLICTS_UNTIL_WHOLE_RANGES);
+            boolean slow = System.nanoTime() - attemptBegan >= SLOW_NANOS;
+            footprint = footprint.with(attempt, conflicts >= (slow ? 1 : CONFLICTS_UNTIL_WHOLE_RANGES));
             boolean first = claim == null;
             Claim own = claim == null ? new Claim(store, outerTicket, requeued) : claim;
             own.footprint = footprint;
@@ -152,12 +164,13 @@ public final class TurnQueue {
             if (first && !forfeited) {
                 claims.add(own);
             }
-            for (Claim other = predecessor(own); other != null; other = predecessor(own)) {
+            for (Claim other = predecessor(own); other != null && !closed; other = predecessor(own)) {
                 own.running = false;
                 other.awaitRelease();
             }
             own.runningSince = System.nanoTime();
             own.running = true;
+            attemptBegan = own.runningSince;
             heldSince = first ? own.runningSince : heldSince;
         }
 

@@ -93,7 +93,7 @@ public final class ReadSet implements AutoCloseable {
     public Started watch(Bounds bounds) {
         if (watches.size() == MAX_CURSORS) {
             throw new IllegalArgumentException("a transaction may read at most " + MAX_CURSORS
-                    + " ranges: read one larger range, or use a snapshot");
+                    + " ranges, and each first() or count() is one: use a cursor, first(n) or deleteRange");
         }
         RangeWatch watch = new RangeWatch(bounds);
         watches.add(watch);

@@ -8,13 +8,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
+import io.stave.ReadOnlyStave;
 import io.stave.Stave;
 import io.stave.StoreFullException;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
+import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.support.Background;
+import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
@@ -181,6 +184,24 @@ class LinkedSegmentsTest {
             }
             store.merge();
             assertEquals(0, store.stats().space().deadBytes());
+        }
+    }
+
+    @Test
+    void readerAndErrorOfTheFileSystemNameTheLinksToo() throws IOException {
+        openWithLinks(MergePolicy.manual()).close();
+        try (ReadOnlyStave reader = Stave.openReadOnly(volume.resolve("store"))) {
+            assertTrue(reader.stats().space().linkedBytes() > KEYS * VALUE.length);
+        }
+        GateDirectory directory = new GateDirectory(RealDirectory.open(volume.resolve("store")));
+        try (Stave store = Engine.open(directory, Options.defaults(), true)) {
+            store.put(key(0), VALUE);
+            var full = directory.fail(
+                    GateDirectory.FileOp.WRITE, GateDirectory::segment, new NoSpaceException("segment", "full"));
+            String message = assertThrows(StoreFullException.class, () -> store.put(key(0), VALUE))
+                    .getMessage();
+            directory.remove(full);
+            assertTrue(message.contains("appending") && message.contains(HELD), message);
         }
     }
 }

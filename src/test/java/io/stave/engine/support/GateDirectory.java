@@ -203,6 +203,11 @@ public final class GateDirectory implements StoreDirectory {
     }
 
     @Override
+    public boolean isLinked(String name) {
+        return directory.isLinked(name);
+    }
+
+    @Override
     public boolean exists(String name) throws IOException {
         return directory.exists(name);
     }

@@ -111,4 +111,16 @@ class TurnQueueTest {
             retry.join();
         }
     }
+
+    @Test
+    void closeEndsEveryWait() throws Exception {
+        try (Turn holder = holding(endless, attempt(1, 1))) {
+            Background<Turn> waiter =
+                    Background.run(() -> holding(endless, attempt(1, 1))).awaitWaiting();
+            endless.close();
+            try (Turn woken = waiter.join()) {
+                assertFalse(mustWait(endless, attempt(1, 1)));
+            }
+        }
+    }
 }

@@ -81,7 +81,7 @@ class RepairRecoveryTest {
             reader.walk(record -> {
                 if (record.fate() == StoredRecord.Fate.LIVE && Arrays.equals(record.key(), key)) {
                     place[0] = record.segmentId();
-                    place[1] = (long) record.offset() + record.length() - 1;
+                    place[1] = record.offset() + record.length() - 1;
                 }
             });
         }
