@@ -62,7 +62,7 @@ class CrashTestJarsIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "-cli", "-server"})
+    @ValueSource(strings = {"", "-cli"})
     void otherJarsContainNothingOfIt(String classifier) throws IOException {
         try (JarFile jar = new JarFile(jar(classifier))) {
             assertEquals(

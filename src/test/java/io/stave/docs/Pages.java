@@ -16,7 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Gives the documentation tests access to the repository's Markdown pages and Java sources. */
-final class Pages {
+public final class Pages {
 
     /** Directories of build output and tools. */
     private static final Set<String> SKIPPED = Set.of("target", ".git", ".idea");
@@ -57,7 +57,7 @@ final class Pages {
     }
 
     /** Returns the directory of the pom, where Maven runs tests. */
-    static Path root() {
+    public static Path root() {
         Path root = Path.of("").toAbsolutePath();
         assertTrue(Files.exists(root.resolve("pom.xml")), "the tests run in the repository: " + root);
         return root;
@@ -124,7 +124,7 @@ final class Pages {
     }
 
     /** The version that the pom builds. */
-    static String version() {
+    public static String version() {
         Matcher version = VERSION.matcher(text(root().resolve("pom.xml")));
         assertTrue(version.find(), "pom.xml has no version");
         return version.group(1);
