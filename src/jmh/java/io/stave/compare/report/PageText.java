@@ -181,6 +181,8 @@ final class PageText {
                 ./bench report               # write the pages again from performance/results.json
                 ./bench                      # list the other commands, for more stores, workloads and sizes
                 ```
+
+                `run`, `quick`, `publish` and `changes` need Linux, because they read memory use and disk traffic from `/proc`.
                 """;
     }
 

@@ -144,6 +144,8 @@ class ReportTest {
                 .findFirst()
                 .orElseThrow();
         Files.copy(project.resolve("README.md"), root.resolve("README.md"));
+        Path summary = Files.createDirectories(root.resolve("docs")).resolve(Report.PAGE);
+        Files.copy(project.resolve("docs").resolve(Report.PAGE), summary); // its table of applications is kept
         new Report(Run.read(project.resolve("docs").resolve(Report.DATA))).write(root.resolve("docs"));
         for (String page : List.of("README.md", "docs/PERFORMANCE.md", "docs/performance/RESULTS.md")) {
             assertEquals(
