@@ -141,7 +141,8 @@ class StatsFileTest {
                 stats.snapshots(),
                 stats.backPressure(),
                 stats.segments(),
-                stats.recovery());
+                stats.recovery(),
+                stats.rangeIndex());
     }
 
     @Test
