@@ -38,8 +38,12 @@ public final class RaftLogStore implements AutoCloseable {
      * @param root the node's cluster directory
      */
     RaftLogStore(Path root, NodeHost machine) {
-        this.directory = root.resolve("log");
+        this.directory = directory(root);
         this.machine = machine;
+    }
+
+    static Path directory(Path root) {
+        return root.resolve("log");
     }
 
     /** Returns the store, reopening it if it has failed. Users of the old instance must then restart too. */

@@ -343,8 +343,15 @@ public final class RaftMember implements AutoCloseable {
         if (now) {
             bytesBefore = bytes;
             entriesBefore = index;
-            node.snapshot(status -> {});
+            snapshot();
         }
+    }
+
+    /** Starts a snapshot, however few entries there are since the last. */
+    public void snapshot() {
+        margin = 0;
+        node.getOptions().setSnapshotLogIndexMargin(0);
+        node.snapshot(status -> {});
     }
 
     /** Returns whether the snapshot keeps much deleted data on disk. If so, one new entry makes a periodic one due. */

@@ -57,6 +57,13 @@ public final class ReplicaFiles {
         }
     }
 
+    /** Undoes {@link #saveCleanup}, for a replica that is reset to older data. */
+    static void forgetCleanup(Path root) throws IOException {
+        if (Files.exists(root.resolve(CLEANED))) {
+            DurableFiles.delete(root.resolve(CLEANED));
+        }
+    }
+
     private String savedMark() throws IOException {
         Path file = root.resolve(CLEANED);
         return Files.exists(file) ? Files.readString(file, StandardCharsets.ISO_8859_1) : "";

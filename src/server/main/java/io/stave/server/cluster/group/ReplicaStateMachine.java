@@ -42,13 +42,13 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
     private static final Logger LOG = System.getLogger("io.stave");
 
     /** The checkpoint's directory within a snapshot, next to JRaft's metadata file. */
-    private static final String CHECKPOINT = "data";
+    static final String CHECKPOINT = "data";
 
     /** Briefly holds the old data while a snapshot is installed. */
     private static final String OLD = "data.old";
 
     /** Holds the new data until then. */
-    private static final String NEXT = "data.next";
+    static final String NEXT = "data.next";
 
     private final GroupContext context;
     private final Replica replica;

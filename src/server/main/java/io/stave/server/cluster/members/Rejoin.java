@@ -1,5 +1,8 @@
 package io.stave.server.cluster.members;
 
+import io.stave.server.cluster.node.ShardDirectories;
+import io.stave.server.cluster.group.RepairedStores;
+import java.util.Optional;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.engine.io.DurableFiles;
 import io.stave.server.cluster.group.FeatureVersions;
@@ -33,7 +36,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Makes a node that has lost acknowledged Raft state, for example because its directory was restored from an older
- * copy, rejoin its cluster as a new member at the same address. Its old data is set aside until it has received
+ * copy or repaired, rejoin its cluster as a new member at the same address. Its old data is set aside until it has received
  * everything from its peers.
  */
 public final class Rejoin {
@@ -59,8 +62,15 @@ public final class Rejoin {
     public static NodeFile check(Path root, NodeFile node, CertificateAuthority authority, StartHistory run)
             throws IOException {
         if (!NodeDirectory.hasLostState(root) && node.state() == State.MEMBER) {
-            String forgotten = detectLostState(
-                    node, authority, new PeerMemory(root, node.self().toString(), run, Map::of));
+            boolean complete = RepairedStores.recover(root, new ShardDirectories(root).list());
+            List<String> responses =
+                    askPeers(node, authority, new PeerMemory(root, node.self().toString(), run, Map::of));
+            // Without a majority of peers the node could not rejoin, and its repaired data may be all that is left.
+            boolean replaceable = responses.size() > node.members().size() / 2;
+            String forgotten = responses.stream()
+                    .filter(response -> !response.isEmpty())
+                    .findFirst()
+                    .orElse(complete || !replaceable ? "" : "a repair has dropped records that only its peers have");
             if (!forgotten.isEmpty()) {
                 LOG.log(Level.ERROR, "this node is rejoining the cluster as a new member because " + forgotten);
                 NodeDirectory.markStateLost(root);
@@ -69,31 +79,31 @@ public final class Rejoin {
         return NodeDirectory.hasLostState(root) ? resetIdentity(root, node) : node;
     }
 
-    private static String detectLostState(NodeFile node, CertificateAuthority authority, PeerMemory memory)
+    /** Returns what each responding peer says that this node has lost; an empty string for nothing. */
+    private static List<String> askPeers(NodeFile node, CertificateAuthority authority, PeerMemory memory)
             throws IOException {
         List<PeerId> others =
                 node.members().stream().filter(one -> !one.equals(node.self())).toList();
         if (others.isEmpty()) {
-            return "";
+            return List.of();
         }
         NodeIdentity identity = authority.issue(node.self().getIp(), node.epoch());
         try (PeerNetwork network = new PeerNetwork(null, identity.forClient())) {
             ControlPlane control = new ControlPlane(network);
-            List<CompletableFuture<String>> responses = others.stream()
+            List<CompletableFuture<Optional<String>>> responses = others.stream()
                     .map(other -> {
                         StateRequest request = new StateRequest(
                                 Introduction.of(node), memory.messageFor(other.toString()), FeatureVersions.LATEST);
                         return control.ask(other.getEndpoint(), StateProtocol.STATE, request)
-                                .thenApply(response -> memory.detectLostState(other.toString(), response.memory()))
-                                .exceptionally(failure -> "")
-                                .completeOnTimeout("", TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+                                .thenApply(response -> Optional.of(memory.detectLostState(other.toString(), response.memory())))
+                                .exceptionally(failure -> Optional.empty())
+                                .completeOnTimeout(Optional.empty(), TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
                     })
                     .toList();
             return responses.stream()
                     .map(CompletableFuture::join)
-                    .filter(forgotten -> !forgotten.isEmpty())
-                    .findFirst()
-                    .orElse("");
+                    .flatMap(Optional::stream)
+                    .toList();
         }
     }
 

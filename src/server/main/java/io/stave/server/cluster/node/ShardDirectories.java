@@ -1,5 +1,7 @@
 package io.stave.server.cluster.node;
 
+import java.util.stream.Stream;
+import java.util.List;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.engine.io.DesktopFiles;
 import io.stave.engine.io.DurableFiles;
@@ -42,6 +44,16 @@ public final class ShardDirectories {
 
     private Path tombstone(int number) {
         return all.resolve(number + TOMBSTONE_SUFFIX);
+    }
+
+    /** Returns the directories of the local replicas, without changing anything. */
+    public List<Path> list() throws IOException {
+        if (!Files.exists(all)) {
+            return List.of();
+        }
+        try (Stream<Path> found = Files.list(all)) {
+            return found.filter(one -> one.getFileName().toString().matches("\\d+")).toList();
+        }
     }
 
     /** Returns the peer ids of the local replicas, by shard. Deletes leftovers of a crash. */
