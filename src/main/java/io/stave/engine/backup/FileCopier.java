@@ -1,5 +1,6 @@
 package io.stave.engine.backup;
 
+import io.stave.engine.io.IncrementalSyncFile;
 import io.stave.CheckpointReport;
 import io.stave.CorruptionException;
 import io.stave.StaveException;
@@ -182,7 +183,7 @@ final class FileCopier {
 
     private void copy(String name, String copy, long maxBytes) throws IOException {
         try (ReadableFile from = source.open(name);
-                WritableFile to = target.create(copy)) {
+                WritableFile to = new IncrementalSyncFile(target.create(copy))) {
             long length = Math.min(maxBytes, from.length());
             for (long at = 0; at < length; at += piece.limit()) {
                 checkCancelled.run();

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Under load, garbage rises until merges keep up, and the more of it there is, the less they copy per byte that they
  * reclaim. Nothing is estimated from earlier rounds, and the number does not jump when a round commits, so the loop
- * does not oscillate. {@link GarbageMarks} defines the marks.
+ * does not oscillate. {@link GarbageMarks} defines the marks. A round that passes garbage more than twice as fast as
+ * writers create it keeps to the lowest pace, so that the backlog of a burst is not merged at the readers' expense.
  *
  * <p>Above the high mark, or on a nearly full disk, writers may append half of the garbage that the merge passes. They
  * wait only while progress is expected, and for a bounded time, so they cannot hang.
@@ -260,7 +261,7 @@ public final class MergeController {
         /** The garbage in the inputs when the round began. */
         private final long gain;
 
-        private final long keptAtStart = level().kept;
+        private final Level atStart = level();
         private final long grantedAtStart = granted;
         private final long grant;
         private volatile double progress;
@@ -338,7 +339,11 @@ public final class MergeController {
             }
             Level level = level();
             // Expired values are swept only between rounds, so any growth since this one began may be garbage too.
-            long suspected = level.dueTombstones + Math.max(0, level.kept - keptAtStart);
+            long growth = Math.max(0, level.kept - atStart.kept);
+            if (level.garbage < optionalGarbage && atStart.garbage - level.garbage - growth > gain * progress / 2) {
+                return MIN_PACE; // the round is well ahead of the writers, and the disk has room for the backlog
+            }
+            long suspected = level.dueTombstones + growth;
             double urgency = level.marks.urgency(level.garbage + suspected);
             // The curve is flat at first, so that a busy store settles near the full mark, where merging is cheapest.
             return MIN_PACE + (1 - MIN_PACE) * urgency * urgency * urgency;

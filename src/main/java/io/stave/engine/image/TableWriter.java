@@ -1,5 +1,6 @@
 package io.stave.engine.image;
 
+import io.stave.engine.io.IncrementalSyncFile;
 import io.stave.engine.format.image.TableFile;
 import io.stave.engine.format.image.TableHeader;
 import io.stave.engine.format.image.TableHeader.SegmentEntry;
@@ -124,7 +125,7 @@ public final class TableWriter {
                 shape,
                 stillListed(segments));
         store.errorHandler().check();
-        try (WritableFile file = directory.create(temporaryName(table))) {
+        try (WritableFile file = new IncrementalSyncFile(directory.create(temporaryName(table)))) {
             TableFile.write(file, header, slots);
             file.force();
         }

@@ -1,5 +1,8 @@
 package io.stave.engine.io;
 
+import java.nio.channels.FileChannel.MapMode;
+import java.nio.MappedByteBuffer;
+import java.io.UncheckedIOException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -42,6 +45,24 @@ final class RealWritableFile implements WritableFile {
     @Override
     public void force() throws IOException {
         channel.force(false);
+    }
+
+    /** Java has no {@code sync_file_range}, but it syncs part of a file through a mapping, which need not be touched. */
+    @Override
+    public void writeBack(long position, long length) throws IOException {
+        Mapping range;
+        try {
+            range = file.map(MapMode.READ_WRITE, position, length);
+        } catch (IOException e) {
+            return; // perhaps out of descriptors or mappings; the next fsync writes the range
+        }
+        try {
+            ((MappedByteBuffer) range.buffer()).force();
+        } catch (UncheckedIOException e) {
+            throw new ForceFailedException(file.path().toString(), new IOException(e.getMessage(), e));
+        } finally {
+            range.release();
+        }
     }
 
     @Override

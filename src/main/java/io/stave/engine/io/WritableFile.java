@@ -46,6 +46,14 @@ public interface WritableFile extends Closeable {
      */
     void force() throws IOException;
 
+    /**
+     * Writes a range to the disk, so that the next {@link #force} has less to do. It promises no durability, and may do
+     * nothing.
+     *
+     * @throws ForceFailedException if the disk reports an error, which is as fatal as that of an fsync (I8)
+     */
+    default void writeBack(long position, long length) throws IOException {}
+
     /** Closes the file without syncing it. Idempotent. */
     @Override
     void close() throws IOException;

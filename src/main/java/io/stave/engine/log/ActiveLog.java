@@ -366,6 +366,17 @@ public final class ActiveLog implements AutoCloseable {
         }
     }
 
+    /** Writes most of what was appended to the disk, without making it durable. A failure stops the store. */
+    void writeBack() {
+        for (SegmentAppender appender : unsealed) {
+            try {
+                appender.writeBack();
+            } catch (IOException e) {
+                throw errorHandler.stop(e);
+            }
+        }
+    }
+
     /** Returns the synced length of each non-empty unsealed segment, by id. */
     public Map<Long, Long> forcedLengths() {
         Map<Long, Long> lengths = new HashMap<>();

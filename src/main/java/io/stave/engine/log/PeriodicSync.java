@@ -1,5 +1,6 @@
 package io.stave.engine.log;
 
+import io.stave.engine.io.IncrementalSyncFile;
 import io.stave.StaveException;
 import io.stave.engine.common.ChangeSignal;
 import io.stave.engine.common.Worker;
@@ -15,6 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *   <li>When writers go idle, it syncs their last writes, in any mode, and appends a sync marker. The marker records
  *       how far the log is durable. Readers in other processes see only what a marker covers, and the next write that
  *       would carry one may be hours away.
+ *   <li>It writes unsynced appends back every few MiB, because cold reads would queue behind one long fsync.
  * </ul>
  */
 public final class PeriodicSync {
@@ -53,6 +55,11 @@ public final class PeriodicSync {
     /** Whether the worker got no thread for the last group. Leader only. */
     private boolean wakeFailed;
 
+    /** The bytes appended since the leader last synced or requested a write-back. Leader only. */
+    private long unwritten;
+
+    private volatile boolean writeBackDue;
+
     // Worker only.
     private long nextCheck;
     int checks;
@@ -82,7 +89,13 @@ public final class PeriodicSync {
     }
 
     /** Records that a group was committed. Costs one volatile read under continuous writes. */
-    public void appended() {
+    public void appended(int bytes, boolean synced) {
+        unwritten = synced ? 0 : unwritten + bytes;
+        if (unwritten >= IncrementalSyncFile.BYTES_PER_SYNC) {
+            unwritten = 0;
+            writeBackDue = true;
+            worker.wake();
+        }
         if (((state.get() != WRITTEN && state.getAndSet(WRITTEN) == MARKED) || wakeFailed) && checksIdle) {
             wakeFailed = !worker.wake();
         }
@@ -95,6 +108,10 @@ public final class PeriodicSync {
         }
         if (wait == 0) {
             changeSignal.changed(); // the synced writes are now available to the change feed
+        } else if (writeBackDue) {
+            writeBackDue = false;
+            log.writeBack();
+            return 0;
         }
         return wait;
     }

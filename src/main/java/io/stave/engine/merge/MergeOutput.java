@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import io.stave.engine.io.IncrementalSyncFile;
 import io.stave.engine.disk.MergeSpace.Reservation;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintBatch;
@@ -21,11 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class MergeOutput implements Closeable {
 
-    /**
-     * The log's fsyncs queue behind an output's, so a whole segment at once would stall durable writes for 100 ms or
-     * more.
-     */
-    static final int BYTES_PER_SYNC = 16 << 20;
+    /** Kept short for the reason that {@link IncrementalSyncFile} gives. */
+    static final int BYTES_PER_SYNC = IncrementalSyncFile.BYTES_PER_SYNC;
 
     /** Shortens the delays of durable writes, at the cost of more fsyncs. */
     private static final int BYTES_PER_YIELDING_SYNC = 1 << 20;

@@ -61,6 +61,7 @@ public final class SegmentAppender implements Closeable {
     private final ReentrantLock forceLock = new ReentrantLock();
     private volatile long forced = SegmentHeader.LENGTH;
     private volatile int forces;
+    private long writtenBack;
     private @Nullable IOException syncFailure;
 
     private SegmentAppender(
@@ -345,6 +346,27 @@ public final class SegmentAppender implements Closeable {
         forced = upTo;
         forces = forces + 1;
         return true;
+    }
+
+    /**
+     * Writes the completed blocks to the disk. An fsync would also write the current block and the zeros after it, and
+     * the next one would write both again. Excludes fsyncs, one of which might otherwise miss an error (I8).
+     */
+    public void writeBack() throws IOException {
+        forceLock.lock();
+        try {
+            long from = Math.max(writtenBack, forced);
+            long to = segment.length() / PageCache.BLOCK * PageCache.BLOCK;
+            if (from < to && syncFailure == null) {
+                file.writeBack(from, to - from);
+                writtenBack = to;
+            }
+        } catch (IOException e) {
+            syncFailure = e;
+            throw e;
+        } finally {
+            forceLock.unlock();
+        }
     }
 
     private void forceFile() throws IOException {

@@ -155,7 +155,7 @@ public final class GroupCommit {
             }
             counters.committed(records.count(), records.puts(), group.batches);
             periodicSync.request(group.intervalNanos());
-            periodicSync.appended();
+            periodicSync.appended(records.bytes(), force);
         } else if (group.force()) {
             log.force();
             releaseBlobs();

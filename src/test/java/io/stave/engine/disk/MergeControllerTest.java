@@ -314,6 +314,27 @@ class MergeControllerTest {
         assertEquals(1, before);
     }
 
+    /** The pace of a round that has passed a hundredth of its garbage, while writers added this share of that. */
+    private double paceWhileWritersAdd(double share) {
+        garbage(0.45);
+        try (Round round = begin(Priority.BACKGROUND)) {
+            garbage(0.45 + 0.0045 * share);
+            long started = time.now;
+            time.now += 2 * MILLI;
+            round.progress(0.01);
+            return 2.0 * MILLI / (time.now - started);
+        }
+    }
+
+    @Test
+    void backlogIsMergedSlowlyUnlessWritersKeepUpOrTheDiskNeedsIt() {
+        assertEquals(MergeController.MIN_PACE, paceWhileWritersAdd(0), 0.01);
+        assertEquals(MergeController.MIN_PACE, paceWhileWritersAdd(0.4), 0.01);
+        assertEquals(1, paceWhileWritersAdd(0.6), 0.01);
+        controller.freeSpace(STORE, 8 * STORE);
+        assertEquals(1, paceWhileWritersAdd(0), 0.01);
+    }
+
     @Test
     void mergeRunsAtFullSpeedIfNothingGainsFromAPause() {
         garbage(0.23);

@@ -36,6 +36,7 @@ public final class GateDirectory implements StoreDirectory {
         WRITE,
         EXTEND,
         FORCE,
+        WRITE_BACK,
         CLOSE,
         READ,
         MAP,
@@ -366,6 +367,14 @@ public final class GateDirectory implements StoreDirectory {
             beforeForce(FileOp.FORCE, name());
             if (syncs) {
                 file.force();
+            }
+        }
+
+        @Override
+        public void writeBack(long position, long length) throws IOException {
+            before(FileOp.WRITE_BACK, name(), position, Math.toIntExact(length));
+            if (syncs) {
+                file.writeBack(position, length);
             }
         }
 
