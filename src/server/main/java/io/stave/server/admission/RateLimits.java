@@ -64,7 +64,7 @@ public final class RateLimits {
      * Admits a request that can wait for its turn.
      *
      * @return the nanoseconds that the caller must wait before it executes the request
-     * @throws ServiceException if so many requests are waiting that it would take over a second
+     * @throws ServiceException if the wait would exceed a second
      */
     public long reserve(Namespace namespace) {
         return reserve(namespace, MAX_WAIT_NANOS);
