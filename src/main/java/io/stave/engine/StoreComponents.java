@@ -1,5 +1,6 @@
 package io.stave.engine;
 
+import io.stave.engine.merge.InputDeleter;
 import io.stave.Options;
 import io.stave.Stats;
 import io.stave.StoreHealth;
@@ -248,7 +249,8 @@ public final class StoreComponents {
                 imageSaver,
                 errorHandler);
         CompressionPolicy compression = new CompressionPolicy(options, writing);
-        MergeInputs inputs = new MergeInputs(writing, reclaimer, compression);
+        InputDeleter deleter = new InputDeleter(writing, reclaimer, snapshots);
+        MergeInputs inputs = new MergeInputs(writing, deleter, compression);
         this.merger = new Merger(
                 writing,
                 keydirUpdater,
@@ -256,9 +258,8 @@ public final class StoreComponents {
                 writeQueue,
                 log,
                 sealer,
-                reclaimer,
+                deleter,
                 inputs,
-                snapshots,
                 sweeper,
                 controller);
         this.backgroundMerge = new BackgroundMerge(

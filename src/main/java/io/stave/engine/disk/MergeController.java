@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Under load, garbage rises until merges keep up, and the more of it there is, the less they copy per byte that they
  * reclaim. Nothing is estimated from earlier rounds, and the number does not jump when a round commits, so the loop
  * does not oscillate. {@link GarbageMarks} defines the marks. A round that passes garbage more than twice as fast as
- * writers create it keeps to the lowest pace, so that the backlog of a burst is not merged at the readers' expense.
+ * writers create it keeps to the lowest pace if the disk has room, so that the backlog of a burst is not merged at the readers' expense.
  *
  * <p>Above the high mark, or on a nearly full disk, writers may append half of the garbage that the merge passes. They
  * wait only while progress is expected, and for a bounded time, so they cannot hang.
@@ -286,6 +286,11 @@ public final class MergeController {
                     : 0;
         }
 
+        /** Whether a caller waits for the round, or the disk is nearly full. */
+        public boolean isUrgent() {
+            return priority == Priority.FOREGROUND || priority == Priority.URGENT;
+        }
+
         /** Records that this share of the round's work is done. */
         public void progress(double share) {
             progress = share;
@@ -340,8 +345,9 @@ public final class MergeController {
             Level level = level();
             // Expired values are swept only between rounds, so any growth since this one began may be garbage too.
             long growth = Math.max(0, level.kept - atStart.kept);
-            if (level.garbage < optionalGarbage && atStart.garbage - level.garbage - growth > gain * progress / 2) {
-                return MIN_PACE; // the round is well ahead of the writers, and the disk has room for the backlog
+            boolean aheadOfWriters = atStart.garbage - level.garbage - growth > gain * progress / 2;
+            if (aheadOfWriters && level.garbage - level.marks.low() < optionalGarbage) {
+                return MIN_PACE;
             }
             long suspected = level.dueTombstones + growth;
             double urgency = level.marks.urgency(level.garbage + suspected);

@@ -32,16 +32,16 @@ public final class MergeInputs {
     private final LiveSegments segments;
     private final SegmentSizing sizing;
     private final DiskSpace space;
-    private final Reclaimer reclaimer;
+    private final InputDeleter deleter;
     private final ChangeRetention retention;
     private final CompressionPolicy compression;
     private final LinkedInputs linked;
 
-    public MergeInputs(WriteContext store, Reclaimer reclaimer, CompressionPolicy compression) {
+    public MergeInputs(WriteContext store, InputDeleter deleter, CompressionPolicy compression) {
         this.segments = store.segments();
         this.sizing = store.sizing();
         this.space = store.space();
-        this.reclaimer = reclaimer;
+        this.deleter = deleter;
         this.retention = store.manifestEditor().retention();
         this.compression = compression;
         this.linked = new LinkedInputs(store, compression);
@@ -167,7 +167,7 @@ public final class MergeInputs {
     List<Segment> nextRound(List<Segment> inputs) throws IOException {
         List<Segment> unaffordable = linked.unaffordable(inputs);
         if (unaffordable.size() == inputs.size()) {
-            reclaimer.await(); // the inputs of earlier rounds may not be deleted yet
+            deleter.await(); // the inputs of earlier rounds may not be deleted yet
             unaffordable = linked.unaffordable(inputs);
         }
         if (unaffordable.size() == inputs.size()) {
@@ -187,7 +187,7 @@ public final class MergeInputs {
         long budget = space.mergeRoom().forCopies() / 2;
         if (cost.applyAsLong(inputs.get(0)) > budget) {
             // Wait for the inputs of earlier rounds to be deleted, then take the cheapest first.
-            reclaimer.await();
+            deleter.await();
             budget = space.mergeRoom().forCopies() / 2;
             inputs.sort(Comparator.comparingLong(cost));
         }

@@ -71,9 +71,8 @@ public final class Merger {
     private final WriteQueue writeQueue;
     private final ActiveLog log;
     private final Sealer sealer;
-    private final Reclaimer reclaimer;
+    private final InputDeleter deleter;
     private final MergeInputs inputs;
-    private final Snapshots snapshots;
     private final BackgroundErrorHandler errorHandler;
     private final Sweeper sweeper;
     private final MergeController controller;
@@ -90,9 +89,8 @@ public final class Merger {
             WriteQueue writeQueue,
             ActiveLog log,
             Sealer sealer,
-            Reclaimer reclaimer,
+            InputDeleter deleter,
             MergeInputs inputs,
-            Snapshots snapshots,
             Sweeper sweeper,
             MergeController controller) {
         this.store = store;
@@ -104,9 +102,8 @@ public final class Merger {
         this.writeQueue = writeQueue;
         this.log = log;
         this.sealer = sealer;
-        this.reclaimer = reclaimer;
+        this.deleter = deleter;
         this.inputs = inputs;
-        this.snapshots = snapshots;
         this.errorHandler = store.errorHandler();
         this.sweeper = sweeper;
         this.controller = controller;
@@ -198,7 +195,7 @@ public final class Merger {
     private void recodeRemainder(MergeCounters merged) throws IOException {
         List<Segment> remainder = inputs.toRewrite(merged.notRecoded);
         merged.notRecoded.clear();
-        reclaimer.await();
+        deleter.await();
         if (!remainder.isEmpty()) {
             inputs.compression().checkRecodable(remainder.get(0));
         }
@@ -243,7 +240,7 @@ public final class Merger {
     /** Ends a round. If space is low, waits for its inputs to be deleted before the next round starts. */
     private void settle() {
         if (space.tight()) {
-            reclaimer.await();
+            deleter.await();
         }
         end();
     }
@@ -272,6 +269,7 @@ public final class Merger {
         }
         merging.lock();
         merging.unlock();
+        deleter.close();
     }
 
     /**
@@ -344,7 +342,7 @@ public final class Merger {
             discard(round, copies, failure);
             throw failure;
         }
-        finish(round, selected, copies, merged);
+        finish(round, selected, copies, merged, pace);
         return copies;
     }
 
@@ -398,8 +396,7 @@ public final class Merger {
         // The records that supersede dropped ones must be durable before the inputs are deleted (I7).
         log.force();
         directory.forceNames();
-        // Wait for the previous round's inputs to be deleted, unless a reader is slow.
-        reclaimer.await();
+        deleter.awaitReaders(); // of the previous round's inputs
         manifestEditor.retention().dropping(round.newestDropped()); // recorded in this MANIFEST
         manifestEditor.merged(inputs.stream().map(Segment::id).toList(), round.outputs(), log.forcedLengths());
     }
@@ -408,7 +405,7 @@ public final class Merger {
      * Does everything after the commit. A failure here, such as running out of memory, stops the store: the keydir
      * still points into unlisted inputs, and no later merge would know about the copies.
      */
-    private void finish(MergeJob round, List<Segment> inputs, List<Segment> copies, MergeCounters merged) {
+    private void finish(MergeJob round, List<Segment> inputs, List<Segment> copies, MergeCounters merged, MergeController.Round pace) {
         try {
             copies.forEach(segments::join);
             round.repoint(copies);
@@ -416,9 +413,7 @@ public final class Merger {
         } catch (Throwable e) {
             throw errorHandler.stop(e);
         }
-        for (Segment input : inputs) {
-            reclaimer.retire(() -> unlink(input));
-        }
+        deleter.retire(inputs, pace.isUrgent());
         notifyReclaimed(inputs);
         if (round.tombstonesEvaluated()) {
             markEvaluated(copies);
@@ -450,25 +445,6 @@ public final class Merger {
                     .mapToLong(Segment::deadBytes)
                     .sum();
             segment.markTombstonesEvaluated(Math.max(dead, segment.length()));
-        }
-    }
-
-    private void unlink(Segment input) {
-        segments.remove(input);
-        input.mapping().release();
-        snapshots.release(input, () -> space.round().deleteInput(input, () -> delete(input)));
-    }
-
-    private void delete(Segment input) {
-        input.hint().close();
-        try {
-            directory.delete(input.name());
-            directory.delete(HintFile.name(input.id()));
-        } catch (IOException e) {
-            logger.warn(
-                    input.name() + " is obsolete but could not be deleted: " + e
-                            + ". The next open will delete it; check the disk.",
-                    e);
         }
     }
 

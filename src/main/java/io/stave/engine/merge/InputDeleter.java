@@ -1,0 +1,130 @@
+package io.stave.engine.merge;
+
+import io.stave.engine.common.NanoClock;
+import io.stave.engine.common.Worker;
+import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.log.WriteContext;
+import io.stave.engine.segments.ObsoleteFiles;
+import io.stave.engine.segments.Reclaimer;
+import io.stave.engine.segments.Segment;
+import io.stave.engine.snapshot.Snapshots;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Deletes the inputs of committed merges, once no reader or snapshot needs them.
+ *
+ * <p>A file system that discards blocks as it frees them keeps the disk busy for 50 ms or more per long segment. So the
+ * inputs of background rounds are deleted on the {@code stave-delete} worker, with pauses in which reads catch up.
+ * Thread-safe.
+ */
+public final class InputDeleter {
+
+    /** A pause lasts this many times as long as the deletion before it. */
+    private static final int PAUSE_FACTOR = 4;
+
+    private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final WriteContext store;
+    private final Reclaimer reclaimer;
+    private final Snapshots snapshots;
+    private final ObsoleteFiles obsoleteFiles;
+    private final NanoClock clock;
+    private final Worker worker;
+    private final Queue<Segment> queue = new ConcurrentLinkedQueue<>();
+
+    /** The number of inputs of the last round. A longer queue has fallen behind, and gets no pauses. */
+    private volatile int lastRound;
+
+    private volatile boolean closed;
+
+    /** Worker only. */
+    private long pauseUntil;
+
+    public InputDeleter(WriteContext store, Reclaimer reclaimer, Snapshots snapshots) {
+        this.store = store;
+        this.reclaimer = reclaimer;
+        this.snapshots = snapshots;
+        this.obsoleteFiles = new ObsoleteFiles(store.directory());
+        this.clock = store.settings().clock();
+        this.pauseUntil = clock.nanos();
+        this.worker = store.worker("stave-delete", this::deleteNext);
+    }
+
+    /** Takes over inputs that new reads no longer reach. They are deleted without pauses if {@code urgent}. */
+    void retire(List<Segment> inputs, boolean urgent) {
+        lastRound = inputs.size();
+        boolean paced = !urgent && !store.space().tight() && !store.settings().inline();
+        for (Segment input : inputs) {
+            reclaimer.retire(() -> unlink(input, paced));
+        }
+    }
+
+    private void unlink(Segment input, boolean paced) {
+        store.segments().remove(input);
+        input.mapping().release();
+        snapshots.release(input, paced ? () -> enqueue(input) : () -> deleteCounted(input));
+    }
+
+    private void enqueue(Segment input) {
+        queue.add(input);
+        if (closed || !worker.wake()) {
+            deleteQueued();
+        }
+    }
+
+    private long deleteNext() {
+        long started = clock.nanos();
+        if (started - pauseUntil < 0 && !queue.isEmpty() && queue.size() <= lastRound && !store.space().tight()) {
+            return pauseUntil - started;
+        }
+        Segment input = queue.poll();
+        if (input == null) {
+            return Worker.UNTIL_WOKEN;
+        }
+        deleteCounted(input);
+        long now = clock.nanos();
+        pauseUntil = now + Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * (now - started));
+        return 0;
+    }
+
+    private void deleteQueued() {
+        for (Segment input = queue.poll(); input != null; input = queue.poll()) {
+            deleteCounted(input);
+        }
+    }
+
+    private void deleteCounted(Segment input) {
+        store.space().round().deleteInput(input, () -> delete(input));
+    }
+
+    private void delete(Segment input) {
+        input.hint().close();
+        if (obsoleteFiles.delete(input.name())) {
+            obsoleteFiles.delete(HintFile.name(input.id()));
+        }
+    }
+
+    /** Waits until the inputs so far are unmapped, and the urgent ones deleted, unless a reader is slow. */
+    void awaitReaders() {
+        reclaimer.await();
+    }
+
+    /** Like {@link #awaitReaders}, and deletes the queued inputs too. */
+    void await() {
+        awaitReaders();
+        if (!closed) {
+            CompletableFuture.runAsync(this::deleteQueued, worker::executeOrRun).join();
+        }
+    }
+
+    /** Deletes the queued inputs. Those that are released later are deleted at once. */
+    void close() {
+        closed = true;
+        worker.close();
+        deleteQueued();
+    }
+}
