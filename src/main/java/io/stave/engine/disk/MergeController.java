@@ -86,6 +86,10 @@ public final class MergeController {
     private volatile long granted;
 
     private volatile boolean throttling;
+
+    /** When a writer was last throttled. The flag above outlasts writers that have stopped. */
+    private volatile long throttledAt;
+
     private volatile long lastWaitNanos;
     private volatile long totalWaitNanos;
     private volatile long syncedAt;
@@ -172,6 +176,7 @@ public final class MergeController {
             bytesUntilRecount = (level.marks.high() - level.marks.full()) / RECOUNTS_PER_STEP;
         }
         if (progressExpected && (aboveHighMark || diskIsLow)) {
+            throttledAt = clock.nanos();
             throttling = true;
             spent += bytes;
             if (spent > granted) {
@@ -199,7 +204,8 @@ public final class MergeController {
         while (waited < timeout && spent > granted && progressExpected) {
             clock.sleep(Math.min(timeout - waited, STEP_NANOS));
             interrupted |= Thread.interrupted();
-            waited = clock.nanos() - started;
+            throttledAt = clock.nanos();
+            waited = throttledAt - started;
         }
         lastWaitNanos = waited;
         totalWaitNanos += waited;
@@ -336,7 +342,8 @@ public final class MergeController {
                 seenCalls = count;
                 lastCallAt = now;
             }
-            if (priority == Priority.URGENT || throttling || now - lastCallAt >= RECENT_NANOS) {
+            boolean writersWait = throttling && now - throttledAt < RECENT_NANOS;
+            if (priority == Priority.URGENT || writersWait || now - lastCallAt >= RECENT_NANOS) {
                 return 1;
             }
             if (priority == Priority.CONVERSION) {

@@ -331,6 +331,12 @@ class MergeControllerTest {
         assertEquals(MergeController.MIN_PACE, paceWhileWritersAdd(0), 0.01);
         assertEquals(MergeController.MIN_PACE, paceWhileWritersAdd(0.4), 0.01);
         assertEquals(1, paceWhileWritersAdd(0.6), 0.01);
+
+        assertTrue(writersWait());
+        assertEquals(1, paceWhileWritersAdd(0), 0.01);
+        time.now += MergeController.RECENT_NANOS;
+        assertEquals(MergeController.MIN_PACE, paceWhileWritersAdd(0), 0.01);
+
         controller.freeSpace(STORE, 8 * STORE);
         assertEquals(1, paceWhileWritersAdd(0), 0.01);
     }
