@@ -36,6 +36,8 @@ public final class Bench {
               scans          short scans and snapshots with a million keys: 6 minutes
               long-run       overwrites at 100%, 80% and 50% of each store's maximum rate, with latency and disk use,
                              in 40 intervals of --seconds=3: 8 minutes, 5 GB of disk
+              steady         the latency of gets during overwrites, on the data of beyond-memory:
+                             20 minutes, 50 GB of disk; needs root
               large-scans    gets, scans and snapshots with 100 million keys: 20 minutes, 20 GB of disk, 16 GB of memory
             options (lists are comma-separated): --peers= --works= --keys= --value= --rounds= --seconds=
               --timeout=SECONDS --heap=1g --dir=WHERE --out=FILE --jdk=HOME --jdk22=HOME --halodb=JAR

@@ -1,5 +1,6 @@
 package io.stave.compare;
 
+import io.stave.compare.peer.Peers;
 import io.stave.compare.peer.DurabilityGuarantee;
 import io.stave.compare.peer.LimitPeer;
 import io.stave.compare.peer.Mode;
@@ -58,6 +59,7 @@ final class Coordinator {
 
     Run run(Checkpoint checkpoint) throws IOException, InterruptedException {
         Map<String, String> facts = new LinkedHashMap<>(Machine.facts(arguments.directory()));
+        facts.put("release", Peers.named(Peers.STAVE).version().replace("-SNAPSHOT", ""));
         facts.putAll(arguments.facts());
         Run run = new Run(facts, peerFacts(), measurements);
         Thread interrupted = new Thread(() -> Directories.deleteQuietly(scratch));

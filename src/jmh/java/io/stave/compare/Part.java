@@ -20,6 +20,8 @@ enum Part {
             + " --keys=10M --value=1000 --memory=2048 --seconds=8"),
     SCANS("--works=scans --peers=stave,rocksdb-tuned,lmdb --keys=1M --value=50 --seconds=8 --timeout=300"),
     LONG_RUN("--works=long-run --peers=stave,rocksdb-tuned,rocksdb-blob --keys=1M --value=1000 --rounds=1 --seconds=3"),
+    STEADY("--works=cold-steady --peers=stave,rocksdb-tuned,rocksdb-blob --keys=10M --value=1000 --memory=2048"
+            + " --rounds=2 --seconds=8"),
     LARGE_SCANS("--works=large-scans --peers=stave,rocksdb-tuned,lmdb --keys=100M --value=20 --seconds=8");
 
     /** The parts that run if none is named. */

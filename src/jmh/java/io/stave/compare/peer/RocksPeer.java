@@ -81,7 +81,7 @@ final class RocksPeer extends NamedPeer {
                         + "again (WAL Performance)",
                 "under a memory limit: a block cache of 1/8 of it, three memtables and table files of 1/16, and a level 1 of "
                         + "eight files; BlobDB's tables hold only keys, and are 16 times smaller",
-                "enable_pipelined_write stays off, its default: on two processors it gained nothing"));
+                "enable_pipelined_write stays off, its default: it does not help on two processors"));
         if (form == Variant.MMAP) {
             settings.add(
                     "allow_mmap_reads = true: blocks are read from the page cache without a copy, each verified every time; "

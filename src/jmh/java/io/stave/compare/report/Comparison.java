@@ -37,6 +37,7 @@ record Comparison(Run run, Cells cells, Topic topic, long keys, int valueBytes, 
         IN_MEMORY("In memory"),
         LONG_RUN("Sustained overwrites"),
         BEYOND_MEMORY("More data than memory"),
+        STEADY("Gets during merges"),
         SCANS("Short scans and snapshots"),
         LARGE_SCANS("Scans of a large store");
 
@@ -50,6 +51,7 @@ record Comparison(Run run, Cells cells, Topic topic, long keys, int valueBytes, 
             return switch (one.work()) {
                 case LongRunWorkload.NAME -> LONG_RUN;
                 case "cold-reads", "cold-durable" -> BEYOND_MEMORY;
+                case "cold-steady" -> STEADY;
                 case "scans" -> SCANS;
                 case "large-scans" -> LARGE_SCANS;
                 default -> IN_MEMORY;

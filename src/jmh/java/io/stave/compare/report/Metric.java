@@ -108,6 +108,15 @@ record Metric(Workload work, String subject, WriteMethod way, String figure, Str
     private static List<Metric> of(PhasedWorkload work, Phase phase) {
         Metric rate = new Metric(
                 work, phase.title(), WriteMethod.PUT, phase.figure(Results.RATE), "", Unit.RATE, Kind.HEADLINE);
+        if (phase == Phase.STEADY) {
+            Metric get = new Metric(work, "Get", WriteMethod.PUT, "", "", Unit.MICROS, Kind.HEADLINE);
+            Metric put = new Metric(work, "Put", WriteMethod.PUT, "", "", Unit.MICROS, Kind.HEADLINE);
+            return List.of(
+                    get.with(phase.figure("getP50Micros"), "median", Unit.MICROS, Kind.HEADLINE),
+                    get.with(phase.figure("getP99Micros"), "p99", Unit.MICROS, Kind.HEADLINE),
+                    get.with(phase.figure("getP999Micros"), "p99.9", Unit.MICROS, Kind.HEADLINE),
+                    put.with(phase.figure("putP99Micros"), "p99", Unit.MICROS, Kind.HEADLINE));
+        }
         List<Metric> all = new ArrayList<>(List.of(rate));
         all.add(rate.with(phase.figure("cpuMicros"), "CPU", Unit.MICROS, Kind.DETAIL));
         if (work.beyondMemory()) {

@@ -1,5 +1,6 @@
 package io.stave.compare.report;
 
+import io.stave.compare.work.SteadyLoad;
 import static io.stave.compare.report.Text.enumerate;
 import static io.stave.compare.report.Text.paragraph;
 
@@ -27,17 +28,17 @@ final class PageText {
                         + " documentation recommends. " + origin(comparisons));
     }
 
-    /** Names the commits and machines, and the results that the described method does not apply to. */
+    /** Names the releases and machines, and the results that the described method does not apply to. */
     private static String origin(List<Comparison> comparisons) {
-        List<String> commits = distinct(comparisons, one -> one.fact("commit"));
+        List<String> releases = distinct(comparisons, one -> one.fact("release"));
         List<String> unchecked = distinct(
                 comparisons.stream().filter(PageText::lacksCompilingShare).toList(),
                 one -> "*" + one.topic().title + "*");
-        return "The results are from " + (commits.size() == 1 ? "commit " : "commits ") + enumerate(commits) + ", on "
+        return "The results are from Stave " + enumerate(releases) + ", on "
                 + enumerate(distinct(comparisons, one -> one.fact("CPUs") + " CPUs (" + one.fact("CPU") + ")")) + "."
                 + (unchecked.isEmpty()
                         ? ""
-                        : " Those under " + enumerate(unchecked) + " were measured with the method of their commit,"
+                        : " Those under " + enumerate(unchecked) + " were measured with the method of their release,"
                                 + " which did not wait for the JIT compiler.");
     }
 
@@ -65,17 +66,23 @@ final class PageText {
         if (all.stream().allMatch(one -> one.status() == Status.SKIPPED)) {
             return paragraph("Skipped: " + all.get(0).reason() + ".");
         }
-        boolean limited = comparison.topic() == Comparison.Topic.BEYOND_MEMORY;
+        boolean steady = comparison.topic() == Comparison.Topic.STEADY;
+        boolean limited = steady || comparison.topic() == Comparison.Topic.BEYOND_MEMORY;
         boolean bareReads = limited && all.stream().anyMatch(one -> one.peer().equals(LimitPeer.NAME));
         boolean unsettled = all.stream()
                 .anyMatch(one -> Metric.ALL.stream().anyMatch(metric -> comparison.unsettled(metric, one.peer())));
         int rounds = comparison.run().rounds();
-        boolean phased = limited || comparison.topic() == Comparison.Topic.SCANS;
+        boolean phased = (limited && !steady) || comparison.topic() == Comparison.Topic.SCANS;
         return paragraph(comparison.size()
                 + (limited ? ", which includes the JVM and the page cache; " : ", all in the page cache; ")
-                + (rounds == 1 ? "a single round" : rounds + " rounds") + " at commit " + comparison.fact("commit")
+                + (rounds == 1 ? "a single round" : rounds + " rounds") + " with Stave " + comparison.fact("release")
                 + "."
                 + stages(all)
+                + (steady
+                        ? " One thread overwrites " + Text.count(SteadyLoad.PUTS_PER_SECOND) + " random keys per second"
+                                + " without fsync, while eight get " + Text.count(SteadyLoad.GETS_PER_SECOND)
+                                + " in total. Latency counts from when a call was due."
+                        : "")
                 + (phased ? " Rows without a thread count use one thread." : "")
                 + (bareReads
                         ? " *Bare reads* use no store: each is one `pread` from Stave's files and a checksum, which"
@@ -123,7 +130,7 @@ final class PageText {
         return paragraph("Only durable puts fsync. Chronicle Map never does: it overwrites in place, must be sized in"
                 + " advance, and verifies no checksum on a get. [RESULTS.md](performance/RESULTS.md) has the other"
                 + " results and the method. [Servers](performance/SERVERS.md), [restarts](performance/RESTART.md) and"
-                + " [compression](performance/DECISIONS.md#compression) are measured separately.");
+                + " [compression](performance/COMPRESSION.md) are measured separately.");
     }
 
     /** One sentence per store that clearly beats any of Stave's rates on the summary page. */
@@ -176,6 +183,7 @@ final class PageText {
                 ```
                 ./bench publish              # this page, RESULTS.md and the README's figures: 85 minutes, 65 GB of disk
                 ./bench publish scans        # one part: in-memory, beyond-memory (needs root), scans or long-run
+                ./bench publish steady       # an additional part: gets during merges (needs root)
                 ./bench publish large-scans  # an additional part with 100 million keys
                 ./bench applications         # print the table of applications
                 ./bench report               # write the pages again from performance/results.json

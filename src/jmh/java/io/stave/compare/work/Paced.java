@@ -27,8 +27,11 @@ final class Paced {
     }
 
     static Paced gets(Store store, Context context) {
-        Values values = context.values();
-        Keys keys = new Keys(false);
+        return gets(store, context, new Keys(false), context.values(), 0);
+    }
+
+    /** Each {@code reader} gets its own sequence of keys. */
+    static Paced gets(Store store, Context context, Keys keys, Values values, int reader) {
         byte[] key = new byte[Keys.BYTES];
         Operation get = number -> {
             keys.fill(key, number);
@@ -36,12 +39,14 @@ final class Paced {
                 throw Check.wrong(number);
             }
         };
-        return new Paced(get, context, 1);
+        return new Paced(get, context, 1 + 1000L * reader);
     }
 
     static Paced puts(Store store, Context context) {
-        Values values = context.values();
-        Keys keys = new Keys(false);
+        return puts(store, context, new Keys(false), context.values());
+    }
+
+    static Paced puts(Store store, Context context, Keys keys, Values values) {
         byte[] key = new byte[Keys.BYTES];
         byte[] value = new byte[values.length()];
         long[] revision = {FIRST_REVISION};

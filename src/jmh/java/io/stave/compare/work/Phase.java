@@ -9,7 +9,8 @@ public enum Phase {
     SHORT_SCAN("shortScan", "Scan of 5 entries", 1),
     SNAPSHOT_SCAN("snapshotScan", "Scan of 5 entries through a new snapshot", 1),
     LONG_SCAN("longScan", "Scan of 100 entries, per entry", 1),
-    DURABLE("durable", "Durable overwrite, 64 threads", 64);
+    DURABLE("durable", "Durable overwrite, 64 threads", 64),
+    STEADY("steady", "Gets during overwrites", 8);
 
     private final String prefix;
     private final String title;

@@ -43,6 +43,7 @@ final class PhaseWorker {
             }
             case LONG_SCAN -> scan(view, pick(key, keyCount - MANY), null, MANY);
             case DURABLE -> put();
+            case STEADY -> throw new IllegalArgumentException("SteadyLoad runs this phase");
         };
     }
 

@@ -36,7 +36,8 @@ public record PhasedWorkload(String name, boolean beyondMemory, List<Phase> phas
                     false,
                     List.of(Phase.GET, Phase.SNAPSHOT_GET, Phase.SHORT_SCAN, Phase.SNAPSHOT_SCAN, Phase.LONG_SCAN)),
             new PhasedWorkload("cold-reads", true, List.of(Phase.GET_16, Phase.GET_ALL, Phase.LONG_SCAN)),
-            new PhasedWorkload("cold-durable", true, List.of(Phase.DURABLE)));
+            new PhasedWorkload("cold-durable", true, List.of(Phase.DURABLE)),
+            new PhasedWorkload("cold-steady", true, List.of(Phase.STEADY)));
 
     /** Durable overwrites run this many times longer than reads, to span several merges. */
     private static final int DURABLE_FACTOR = 3;
@@ -54,7 +55,7 @@ public record PhasedWorkload(String name, boolean beyondMemory, List<Phase> phas
 
     @Override
     public Needs needs() {
-        return mode() == Mode.FORCED ? Needs.OVERWRITTEN : Needs.LOADED;
+        return mode() == Mode.FORCED || phases.contains(Phase.STEADY) ? Needs.OVERWRITTEN : Needs.LOADED;
     }
 
     @Override
@@ -64,7 +65,7 @@ public record PhasedWorkload(String name, boolean beyondMemory, List<Phase> phas
 
     @Override
     public boolean hasLimit() {
-        return beyondMemory && mode() == Mode.UNFORCED;
+        return beyondMemory && needs() == Needs.LOADED;
     }
 
     @Override
@@ -91,6 +92,8 @@ public record PhasedWorkload(String name, boolean beyondMemory, List<Phase> phas
         try (Store store = context.open(mode(), false)) {
             if (mode() == Mode.FORCED) {
                 overwrite(context, store, values, random, results);
+            } else if (phases.contains(Phase.STEADY)) {
+                new SteadyLoad(store, context, values).measure(context.seconds(), results);
             } else {
                 read(context, store, values, random, results);
             }
