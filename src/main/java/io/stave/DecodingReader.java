@@ -1,5 +1,6 @@
 package io.stave;
 
+import io.stave.internal.Bounds;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,24 +59,24 @@ final class DecodingReader<K, V> implements TypedReader<K, V> {
     @Override
     public TypedRange<K, V> range(@Nullable K from, @Nullable K to) {
         return new TypedRange<>(
-                this,
-                KeyInterval.between(from == null ? null : keys.encode(from), to == null ? null : keys.encode(to)));
+                this, Bounds.between(from == null ? null : keys.encode(from), to == null ? null : keys.encode(to)));
     }
 
     @Override
     public TypedRange<K, V> prefix(K prefix) {
-        return new TypedRange<>(this, KeyInterval.ofPrefix(keys.encode(prefix), List.of()));
+        return new TypedRange<>(this, Bounds.of(keys.encode(prefix)));
     }
 
     @Override
     public <P> TypedRange<K, V> prefix(P prefix, Codec<P> codec) {
-        return new TypedRange<>(this, KeyInterval.ofPrefix(encodePrefix(prefix, codec), List.of(codec)));
+        byte[] encoded = encodePrefix(prefix, codec);
+        return new TypedRange<>(this, Bounds.of(encoded), encoded, List.of(codec));
     }
 
     @Override
     public <A, B> TypedRange<K, V> prefix(A first, Codec<A> firstCodec, B second, Codec<B> secondCodec) {
         byte[] prefix = encodePrefix(first, firstCodec, second, secondCodec);
-        return new TypedRange<>(this, KeyInterval.ofPrefix(prefix, List.of(firstCodec, secondCodec)));
+        return new TypedRange<>(this, Bounds.of(prefix), prefix, List.of(firstCodec, secondCodec));
     }
 
     <P> byte[] encodePrefix(P prefix, Codec<P> codec) {

@@ -1,5 +1,6 @@
 package io.stave;
 
+import io.stave.internal.Bounds;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -75,17 +76,9 @@ final class PrefixedReader implements KeySpaceReader {
         return from == null ? prefix : key(from);
     }
 
-    /** Without a bound, a range ends with the space: at the prefix with its final zero incremented. */
+    /** Without a bound, a range ends with the space. */
     byte @Nullable [] upperBound(byte @Nullable [] to) {
-        if (to != null) {
-            return key(to);
-        }
-        if (prefix.length == 0) {
-            return null;
-        }
-        byte[] end = prefix.clone();
-        end[end.length - 1] = 1;
-        return end;
+        return to == null ? Bounds.endOfPrefix(prefix) : key(to);
     }
 
     /** Removes the name of this space from a store key. */

@@ -1,5 +1,6 @@
 package io.stave;
 
+import io.stave.internal.Bounds;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -222,7 +223,7 @@ public final class TransactionTable<K, V> implements TypedReader<K, V> {
     }
 
     private long deleteEncodedPrefix(byte[] prefix) {
-        return deleteBetween(prefix, KeyInterval.endOfPrefix(prefix));
+        return deleteBetween(prefix, Bounds.endOfPrefix(prefix));
     }
 
     private long deleteBetween(byte @Nullable [] from, byte @Nullable [] to) {

@@ -1,5 +1,7 @@
 package io.stave;
 
+import io.stave.internal.Bounds;
+import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -25,14 +27,31 @@ import org.jspecify.annotations.Nullable;
  * @since 0.4
  */
 public final class TypedRange<K, V> {
+    private static final byte[] NO_COMPONENTS = {};
+
     private final DecodingReader<K, V> source;
-    private final KeyInterval interval;
+    private final Bounds bounds;
     private final Range range;
 
-    TypedRange(DecodingReader<K, V> source, KeyInterval interval) {
+    // The leading tuple components that all keys share: their encoding and their codecs.
+    private final byte[] leading;
+    private final List<Codec<?>> codecs;
+
+    TypedRange(DecodingReader<K, V> source, Bounds bounds) {
+        this(source, bounds, NO_COMPONENTS, List.of());
+    }
+
+    TypedRange(DecodingReader<K, V> source, Bounds bounds, byte[] leading, List<Codec<?>> codecs) {
         this.source = source;
-        this.interval = interval;
-        this.range = interval.in(source.space());
+        this.bounds = bounds;
+        this.leading = leading;
+        this.codecs = codecs;
+        Range ascending = source.space().range(bounds.from(), bounds.to());
+        this.range = bounds.descending() ? ascending.descending() : ascending;
+    }
+
+    private TypedRange<K, V> with(Bounds newBounds) {
+        return new TypedRange<>(source, newBounds, leading, codecs);
     }
 
     /**
@@ -53,7 +72,21 @@ public final class TypedRange<K, V> {
      */
     public <C> TypedRange<K, V> between(@Nullable C from, @Nullable C to, Codec<C> codec) {
         Objects.requireNonNull(codec, "codec");
-        return new TypedRange<>(source, interval.withComponent(source.tuple("between"), from, to, codec));
+        List<Codec<?>> all = new ArrayList<>(codecs);
+        all.add(codec);
+        source.tuple("between").checkPrefix(all);
+        return with(bounds.intersect(bound(from, codec), bound(to, codec)));
+    }
+
+    /** No encoded component is a prefix of another, so its bytes suffice as a bound. */
+    private <C> byte @Nullable [] bound(@Nullable C component, Codec<C> codec) {
+        if (component == null) {
+            return null;
+        }
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        bytes.writeBytes(leading);
+        TupleCodec.write(bytes, codec, component);
+        return bytes.toByteArray();
     }
 
     /**
@@ -64,12 +97,12 @@ public final class TypedRange<K, V> {
      */
     public TypedRange<K, V> after(K key) {
         Objects.requireNonNull(key, "key must not be null; omit after() for the first page");
-        return new TypedRange<>(source, interval.after(source.keys().encode(key)));
+        return with(bounds.after(source.keys().encode(key)));
     }
 
     /** {@return the same keys in the opposite order} */
     public TypedRange<K, V> descending() {
-        return new TypedRange<>(source, interval.reversed());
+        return with(bounds.reversed());
     }
 
     /** {@return a cursor over the keys, which the caller closes; values are not decoded} */

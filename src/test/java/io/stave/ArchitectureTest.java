@@ -44,7 +44,8 @@ import org.junit.jupiter.api.Test;
  * cli ----------+----------+
  * </pre>
  *
- * API, adapters and engine make up the library jar. The crash test kit uses only the API, and nothing uses it.
+ * API, engine and cli share the value types in {@code internal}, which use no other layer. API, adapters, engine and
+ * those types make up the library jar. The crash test kit uses only the API, and nothing uses it.
  */
 @Tag("checks")
 class ArchitectureTest {
@@ -52,10 +53,11 @@ class ArchitectureTest {
     private static final DescribedPredicate<JavaClass> ADAPTERS =
             resideInAnyPackage("io.stave.cache..", "io.stave.metrics..", "io.stave.spring..");
     private static final DescribedPredicate<JavaClass> ENGINE = resideInAPackage("io.stave.engine..");
+    private static final DescribedPredicate<JavaClass> INTERNAL = resideInAPackage("io.stave.internal");
     private static final DescribedPredicate<JavaClass> CLI = resideInAPackage("io.stave.cli..");
     private static final DescribedPredicate<JavaClass> CRASH_TEST = resideInAPackage("io.stave.crashtest..");
     private static final DescribedPredicate<JavaClass> LIBRARY =
-            API.or(ADAPTERS).or(ENGINE);
+            API.or(ADAPTERS).or(ENGINE).or(INTERNAL);
 
     private static final DescribedPredicate<JavaClass> STAVE = belongToAnyOf(Stave.class);
     private static final DescribedPredicate<JavaClass> ENGINE_IO = resideInAPackage("io.stave.engine.io..");
@@ -82,13 +84,15 @@ class ArchitectureTest {
         layers = layers.layer("API").definedBy(API);
         layers = layers.layer("adapters").definedBy(ADAPTERS);
         layers = layers.layer("engine").definedBy(ENGINE);
+        layers = layers.layer("internal").definedBy(INTERNAL);
         layers = layers.layer("cli").definedBy(CLI);
         layers = layers.layer("crashtest").definedBy(CRASH_TEST);
 
-        layers = layers.whereLayer("API").mayOnlyAccessLayers("engine");
-        layers = layers.whereLayer("engine").mayOnlyAccessLayers("API");
+        layers = layers.whereLayer("API").mayOnlyAccessLayers("engine", "internal");
+        layers = layers.whereLayer("engine").mayOnlyAccessLayers("API", "internal");
+        layers = layers.whereLayer("internal").mayNotAccessAnyLayer();
         layers = layers.whereLayer("adapters").mayOnlyAccessLayers("API");
-        layers = layers.whereLayer("cli").mayOnlyAccessLayers("API", "engine");
+        layers = layers.whereLayer("cli").mayOnlyAccessLayers("API", "engine", "internal");
         layers = layers.whereLayer("crashtest").mayOnlyAccessLayers("API");
         layers = layers.whereLayer("crashtest").mayNotBeAccessedByAnyLayer();
         layers.ensureAllClassesAreContainedInArchitecture().check(classes);

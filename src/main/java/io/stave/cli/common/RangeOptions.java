@@ -1,6 +1,6 @@
 package io.stave.cli.common;
 
-import java.util.Arrays;
+import io.stave.internal.Bounds;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -23,15 +23,6 @@ public final class RangeOptions {
     @Option(names = "--limit", paramLabel = "COUNT", description = "Print at most this many entries.")
     private long limit = Long.MAX_VALUE;
 
-    /** A range of stored keys: {@code from} is inclusive, {@code to} exclusive, and null is unbounded. */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
-    public record Bounds(byte @Nullable [] from, byte @Nullable [] to) {
-        public boolean contains(byte[] key) {
-            return (from == null || Arrays.compareUnsigned(key, from) >= 0)
-                    && (to == null || Arrays.compareUnsigned(key, to) < 0);
-        }
-    }
-
     public long limit() {
         return limit;
     }
@@ -45,20 +36,7 @@ public final class RangeOptions {
             return null;
         }
         byte[] lowest = keys.storedPrefix(from == null ? prefix : from);
-        return new Bounds(
-                lowest.length == 0 ? null : lowest,
-                to == null ? after(keys.storedPrefix(prefix)) : keys.storedPrefix(to));
-    }
-
-    /** The lowest key above all that have the prefix, or null if there is none. */
-    private static byte @Nullable [] after(byte[] prefix) {
-        for (int last = prefix.length - 1; last >= 0; last--) {
-            if (prefix[last] != (byte) 0xFF) {
-                byte[] after = Arrays.copyOf(prefix, last + 1);
-                after[last]++;
-                return after;
-            }
-        }
-        return null;
+        return Bounds.between(
+                lowest, to == null ? Bounds.endOfPrefix(keys.storedPrefix(prefix)) : keys.storedPrefix(to));
     }
 }

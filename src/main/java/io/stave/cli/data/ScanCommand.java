@@ -17,6 +17,7 @@ import io.stave.cli.terminal.LineBuffer;
 import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Units;
+import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -66,7 +67,7 @@ public final class ScanCommand extends StoreCommand {
 
     @Override
     protected int run(ProgressReporter progress) throws IOException {
-        RangeOptions.Bounds bounds = range.bounds(keys);
+        Bounds bounds = range.bounds(keys);
         try (ReadOnlyStave store = openReportingDamage(progress);
                 LineBuffer lines = new LineBuffer(terminal.out())) {
             progress.close();

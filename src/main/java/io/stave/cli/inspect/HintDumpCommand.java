@@ -10,8 +10,8 @@ import io.stave.engine.format.hint.HintWalk;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.io.FileWindow;
+import io.stave.internal.Bounds;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +45,7 @@ public final class HintDumpCommand extends DumpCommand {
     @Mixin
     private final RangeOptions range = new RangeOptions();
 
-    private RangeOptions.@Nullable Bounds bounds;
+    private @Nullable Bounds bounds;
     private long printed;
 
     public HintDumpCommand(Terminal terminal) {
@@ -58,7 +58,7 @@ public final class HintDumpCommand extends DumpCommand {
         if (range.limit() < 0) {
             throw usage("--limit must not be negative, got " + range.limit());
         }
-        if (bounds != null && bounds.to() != null && Arrays.compareUnsigned(bounds.from(), bounds.to()) > 0) {
+        if (bounds != null && Bounds.compare(bounds.from(), bounds.to()) > 0) {
             throw usage("--from sorts after --to; keys are compared as unsigned bytes");
         }
     }

@@ -2,6 +2,7 @@ package io.stave.engine.range;
 
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.range.DeadRanges.Span;
+import io.stave.internal.Bounds;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.stave.engine.range;
 
-import static io.stave.engine.range.Bounds.compare;
+import static io.stave.internal.Bounds.compare;
 
 import java.util.ArrayList;
 import java.util.Arrays;

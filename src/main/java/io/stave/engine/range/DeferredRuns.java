@@ -2,6 +2,7 @@ package io.stave.engine.range;
 
 import io.stave.engine.format.hint.SortedHint;
 import io.stave.engine.segments.Segment;
+import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.BitSet;

@@ -7,6 +7,7 @@ import io.stave.engine.format.hint.HintIterator;
 import io.stave.engine.format.hint.SortedHint;
 import io.stave.engine.io.ColdReader;
 import io.stave.engine.segments.Segment;
+import io.stave.internal.Bounds;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link KeyRun} backed by one sorted run of a hint file. */

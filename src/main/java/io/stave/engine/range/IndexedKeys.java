@@ -2,6 +2,7 @@ package io.stave.engine.range;
 
 import io.stave.engine.index.Leaf;
 import io.stave.engine.index.RangeIndex;
+import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

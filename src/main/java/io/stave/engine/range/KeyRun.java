@@ -1,6 +1,7 @@
 package io.stave.engine.range;
 
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.util.Arrays;
 

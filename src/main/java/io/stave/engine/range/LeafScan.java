@@ -2,6 +2,7 @@ package io.stave.engine.range;
 
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.index.Leaf;
+import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;

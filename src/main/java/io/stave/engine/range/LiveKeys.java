@@ -16,6 +16,7 @@ import io.stave.engine.read.ReadAhead;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
+import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;

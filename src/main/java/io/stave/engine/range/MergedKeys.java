@@ -1,6 +1,7 @@
 package io.stave.engine.range;
 
 import io.stave.engine.range.DeadRanges.Span;
+import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

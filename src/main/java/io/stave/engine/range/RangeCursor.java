@@ -8,6 +8,7 @@ import io.stave.StoreIOException;
 import io.stave.ValueTooLargeException;
 import io.stave.engine.io.FileErrors;
 import io.stave.engine.spi.ExpiryCursor;
+import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.NoSuchElementException;

@@ -3,6 +3,7 @@ package io.stave.engine.range;
 import io.stave.engine.format.hint.AbbreviatedKeys;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.ReadableFile;
+import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

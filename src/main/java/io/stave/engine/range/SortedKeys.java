@@ -8,6 +8,7 @@ import io.stave.engine.io.ReadableFile;
 import io.stave.engine.range.DeadRanges.Span;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.SegmentHint;
+import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Objects;

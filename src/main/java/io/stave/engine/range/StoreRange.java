@@ -2,6 +2,7 @@ package io.stave.engine.range;
 
 import io.stave.Entry;
 import io.stave.Range;
+import io.stave.internal.Bounds;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

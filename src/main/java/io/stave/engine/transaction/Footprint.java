@@ -1,7 +1,7 @@
 package io.stave.engine.transaction;
 
-import io.stave.engine.range.Bounds;
 import io.stave.engine.write.ReadSet;
+import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -2,13 +2,13 @@ package io.stave.engine.transaction;
 
 import io.stave.Range;
 import io.stave.Stave;
-import io.stave.engine.range.Bounds;
 import io.stave.engine.spi.ExpiryCursor;
 import io.stave.engine.transaction.TransactionRange.Elements;
 import io.stave.engine.write.PendingKey;
 import io.stave.engine.write.PendingKeys;
 import io.stave.engine.write.RangeWatch;
 import io.stave.engine.write.ReadSet;
+import io.stave.internal.Bounds;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 

@@ -2,8 +2,8 @@ package io.stave.engine.transaction;
 
 import io.stave.Entry;
 import io.stave.Range;
-import io.stave.engine.range.Bounds;
 import io.stave.engine.range.StoreRange;
+import io.stave.internal.Bounds;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.stave.engine.transaction;
 
-import io.stave.engine.range.Bounds;
+import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.LinkedHashMap;

@@ -1,7 +1,7 @@
 package io.stave.engine.write;
 
 import io.stave.engine.log.GroupRecords;
-import io.stave.engine.range.Bounds;
+import io.stave.internal.Bounds;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;

@@ -1,6 +1,6 @@
 package io.stave.engine.write;
 
-import io.stave.engine.range.Bounds;
+import io.stave.internal.Bounds;
 import java.util.List;
 
 /**

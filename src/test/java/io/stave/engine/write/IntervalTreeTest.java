@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.engine.range.Bounds;
 import io.stave.engine.write.IntervalTree.Node;
+import io.stave.internal.Bounds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

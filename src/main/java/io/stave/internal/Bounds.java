@@ -1,4 +1,4 @@
-package io.stave.engine.range;
+package io.stave.internal;
 
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -22,13 +22,19 @@ public record Bounds(byte[] from, byte @Nullable [] to, boolean descending) {
 
     /** The keys that begin with {@code prefix}. */
     public static Bounds of(byte[] prefix) {
-        byte[] end = prefix.clone();
-        for (int i = end.length - 1; i >= 0; i--) {
-            if (++end[i] != 0) {
-                return new Bounds(prefix.clone(), Arrays.copyOf(end, i + 1), false);
+        return new Bounds(prefix.clone(), endOfPrefix(prefix), false);
+    }
+
+    /** The smallest key that is larger than all keys with this prefix, or null if there is none. */
+    public static byte @Nullable [] endOfPrefix(byte[] prefix) {
+        for (int last = prefix.length - 1; last >= 0; last--) {
+            if (prefix[last] != (byte) 0xFF) {
+                byte[] end = Arrays.copyOf(prefix, last + 1);
+                end[last]++;
+                return end;
             }
         }
-        return new Bounds(prefix.clone(), null, false); // all 0xff, so there is no upper bound
+        return null;
     }
 
     /** The range of a single key. The array is retained. */
@@ -44,7 +50,7 @@ public record Bounds(byte[] from, byte @Nullable [] to, boolean descending) {
     }
 
     /** The smallest key that is larger than {@code key}. */
-    static byte[] successor(byte[] key) {
+    public static byte[] successor(byte[] key) {
         return Arrays.copyOf(key, key.length + 1);
     }
 
@@ -69,6 +75,12 @@ public record Bounds(byte[] from, byte @Nullable [] to, boolean descending) {
     /** Like {@link #before}, but including the key. */
     public Bounds through(byte[] key) {
         return descending ? new Bounds(key, to, true) : new Bounds(from, successor(key), false);
+    }
+
+    /** The keys that are also at least {@code low} and less than {@code high}. The arrays are retained. */
+    public Bounds intersect(byte @Nullable [] low, byte @Nullable [] high) {
+        return new Bounds(
+                low != null && compare(low, from) > 0 ? low : from, compare(high, to) < 0 ? high : to, descending);
     }
 
     public Bounds reversed() {
