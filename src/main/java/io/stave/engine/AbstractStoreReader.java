@@ -71,18 +71,10 @@ abstract class AbstractStoreReader implements StaveReader, NonBlockingReads.Sour
     public final List<byte @Nullable []> getAll(List<byte[]> wanted) {
         List<byte[]> all = validated(wanted);
         List<byte @Nullable []> values = new ArrayList<>(all.size());
-        int warmed = 0;
-        while (values.size() < all.size()) {
-            if (ahead.isWorthwhile()) {
-                for (Extent extent : fetch(all, values.size(), "getAll")) {
-                    values.add(get(KeyBytes.of(all.get(values.size())), extent));
-                }
-            } else {
-                if (values.size() >= warmed) {
-                    warmed = values.size() + ahead.warm(all.subList(values.size(), all.size()));
-                }
-                values.add(get(all.get(values.size())));
-            }
+        ReadAhead.Window window = ahead.over(all, rest -> fetch(rest, "getAll"));
+        for (int i = 0; i < all.size(); i++) {
+            Extent extent = window.advanceTo(i);
+            values.add(get(KeyBytes.of(all.get(i)), extent));
         }
         return values;
     }
@@ -92,7 +84,7 @@ abstract class AbstractStoreReader implements StaveReader, NonBlockingReads.Sour
         List<byte[]> all = validated(wanted);
         keys.ensureOpen();
         for (int done = 0; done < all.size() && ahead.isWorthwhile(); ) {
-            done += fetch(all, done, "prefetch").size();
+            done += fetch(all.subList(done, all.size()), "prefetch").size();
         }
     }
 
@@ -108,10 +100,10 @@ abstract class AbstractStoreReader implements StaveReader, NonBlockingReads.Sour
         return all;
     }
 
-    private List<@Nullable Extent> fetch(List<byte[]> all, int from, String operation) {
+    private List<@Nullable Extent> fetch(List<byte[]> wanted, String operation) {
         Object begun = events.beginOperation();
         try {
-            return ahead.fetch(all.subList(from, all.size()));
+            return ahead.fetch(wanted);
         } finally {
             events.ended(begun, operation);
         }

@@ -9,7 +9,10 @@ import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.ReaderEpoch;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +49,43 @@ public final class ReadAhead {
     /** Whether the calling thread has recently read a cold record. Otherwise, the second lookup is not worth it. */
     public boolean isWorthwhile() {
         return cold.recentlyCold();
+    }
+
+    /**
+     * Starts to read ahead of a caller that gets these keys in order.
+     *
+     * @param keys a list with random access
+     * @param fetcher calls {@link #fetch}, and may time it
+     */
+    public Window over(List<byte[]> keys, Function<List<byte[]>, List<@Nullable Extent>> fetcher) {
+        return new Window(keys, fetcher);
+    }
+
+    /** Fetches the next records while reads are cold, and warms them otherwise. Not thread-safe. */
+    public final class Window {
+        private final List<byte[]> keys;
+        private final Function<List<byte[]>, List<@Nullable Extent>> fetcher;
+        private Iterator<@Nullable Extent> fetched = Collections.emptyIterator();
+        private int warmed;
+
+        private Window(List<byte[]> keys, Function<List<byte[]>, List<@Nullable Extent>> fetcher) {
+            this.keys = keys;
+            this.fetcher = fetcher;
+        }
+
+        /** Called before the get of each key in turn. Returns the extent that may hold its record. */
+        public @Nullable Extent advanceTo(int index) {
+            if (!fetched.hasNext() && isWorthwhile()) {
+                fetched = fetcher.apply(keys.subList(index, keys.size())).iterator();
+            }
+            if (fetched.hasNext()) {
+                return fetched.next();
+            }
+            if (index >= warmed) {
+                warmed = index + warm(keys.subList(index, keys.size()));
+            }
+            return null;
+        }
     }
 
     /**

@@ -9,6 +9,7 @@ import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.range.RangeSource;
 import io.stave.engine.range.StoreRange;
+import io.stave.engine.read.Extent;
 import io.stave.engine.read.ReadAhead;
 import java.lang.ref.Cleaner;
 import java.time.Instant;
@@ -124,14 +125,9 @@ final class SnapshotHandle implements Snapshot {
         List<byte @Nullable []> values = new ArrayList<>(all.size());
         ReadAhead ahead = snapshots.reads().ahead();
         VisibilityCheck visibility = snapshots.visibility(snapshot);
-        int fetched = 0;
-        int warmed = 0;
+        ReadAhead.Window window = ahead.over(all, ahead::fetch);
         for (int i = 0; i < all.size(); i++) {
-            if (i >= fetched && ahead.isWorthwhile()) {
-                fetched = i + ahead.fetch(all.subList(i, all.size())).size();
-            } else if (i >= Math.max(fetched, warmed)) {
-                warmed = i + ahead.warm(all.subList(i, all.size()));
-            }
+            Extent unused = window.advanceTo(i); // a lookup finds the fetched record in the page cache
             values.add(new SnapshotLookup(this, snapshots, visibility, all.get(i)).value());
         }
         return values;
