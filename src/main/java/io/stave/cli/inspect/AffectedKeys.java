@@ -120,10 +120,9 @@ public record AffectedKeys(
         ByteBuffer head = ByteBuffer.allocate(RecordFormat.length(RecordFormat.MAX_KEY, 0, true))
                 .order(ByteOrder.LITTLE_ENDIAN);
         int unused = segment.read(head, offset);
-        int flags = RecordFormat.flags(head, 0);
         int keyLength = RecordFormat.keyLength(head, 0);
         int valueLength = RecordFormat.valueLength(head, 0);
-        long next = offset + RecordFormat.valueOffset(0, flags, keyLength) + valueLength;
+        long next = offset + RecordFormat.claimedLength(head, 0);
         if (offset < SegmentHeader.LENGTH || keyLength == 0 || valueLength < 0 || next > found.synced()) {
             return null;
         }
@@ -133,7 +132,7 @@ public record AffectedKeys(
         if (next < found.synced() && !reaches(walk, next) && walk.offset() == next) {
             return null;
         }
-        int keyAt = RecordFormat.keyOffset(0, flags);
+        int keyAt = RecordFormat.keyPosition(head, 0);
         byte[] key = Arrays.copyOfRange(head.array(), keyAt, keyAt + keyLength);
         return new AffectedKeys(true, 1, List.of(ByteEncoding.AUTO.show(key)), true);
     }

@@ -108,25 +108,19 @@ final class KeyWalk {
 
     /** Returns 0 if the header is invalid. */
     private int claimedLength(ByteBuffer header) {
-        int flags = RecordFormat.flags(header, 0);
-        int keyLength = RecordFormat.keyLength(header, 0);
-        int valueLength = RecordFormat.valueLength(header, 0);
-        int length = RecordFormat.length(keyLength, valueLength, (flags & RecordFormat.EXPIRY) != 0);
-        boolean valid = RecordFormat.isValid(
-                RecordFormat.kind(header, 0), flags, RecordFormat.sequence(header, 0), keyLength, valueLength);
-        return valid && length <= end - at ? length : 0;
+        long length = RecordFormat.claimedLength(header, 0);
+        return RecordFormat.hasValidHeader(header, 0) && length <= end - at ? (int) length : 0;
     }
 
     private @Nullable KeyEntry confirmedHead(ByteBuffer header, int length) throws IOException {
         if (RecordFormat.kind(header, 0) != RecordFormat.PUT || RecordFormat.sequence(header, 0) != passed + 1) {
             return null;
         }
-        int flags = RecordFormat.flags(header, 0);
-        ByteBuffer bytes = read(RecordFormat.valueOffset(0, flags, RecordFormat.keyLength(header, 0)));
+        ByteBuffer bytes = read(RecordFormat.headLength(header, 0));
         if (bytes == null) {
             return null;
         }
-        RecordFormat.putFlags(bytes, 0, flags | RecordFormat.CONTINUES);
+        RecordFormat.putFlags(bytes, 0, RecordFormat.flags(header, 0) | RecordFormat.CONTINUES);
         RecordCursor head = new RecordCursor();
         head.set(bytes, 0, at, length);
         return isLive(head) && (!head.hasExpiry() || head.expiry() >= segment.minExpiry()) ? head : null;

@@ -377,27 +377,25 @@ public final class GroupRecords {
 
     /** The expiry of record {@code i} in epoch milliseconds, or {@link RecordFormat#NO_EXPIRY}. */
     public long expiry(int i) {
-        boolean expires = (RecordFormat.flags(records, at[i]) & RecordFormat.EXPIRY) != 0;
-        return expires ? RecordFormat.expiry(records, at[i]) : RecordFormat.NO_EXPIRY;
+        return RecordFormat.expiry(records, at[i]);
     }
 
     /** The key of record {@code i}, valid until the next call. Leader only. */
     public Key key(int i) {
-        int recordFlags = RecordFormat.flags(records, at[i]);
-        return key.at(records, RecordFormat.keyOffset(at[i], recordFlags), RecordFormat.keyLength(records, at[i]));
+        return key.at(records, RecordFormat.keyPosition(records, at[i]), RecordFormat.keyLength(records, at[i]));
     }
 
     /** Returns a copy of the key of record {@code i}. Unlike {@link #key}, it is not restricted to the leader. */
     public byte[] copyKey(int i) {
         byte[] copy = new byte[RecordFormat.keyLength(records, at[i])];
-        records.get(RecordFormat.keyOffset(at[i], RecordFormat.flags(records, at[i])), copy);
+        records.get(RecordFormat.keyPosition(records, at[i]), copy);
         return copy;
     }
 
     /** Whether record {@code i} has this key, and not just its fingerprint. */
     @SuppressWarnings("ByteBufferBackingArray") // allocated here
     public boolean hasKey(int i, KeyBytes wanted) {
-        int keyAt = RecordFormat.keyOffset(at[i], RecordFormat.flags(records, at[i]));
+        int keyAt = RecordFormat.keyPosition(records, at[i]);
         int keyEnd = keyAt + RecordFormat.keyLength(records, at[i]);
         return Arrays.equals(
                 records.array(), keyAt, keyEnd, wanted.array(), wanted.offset(), wanted.offset() + wanted.length());

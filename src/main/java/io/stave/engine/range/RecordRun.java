@@ -114,27 +114,25 @@ final class RecordRun extends KeyRun {
     }
 
     private void read(int from) throws IOException {
-        int flags = fill(from, INITIAL_BUFFER_SIZE);
+        fill(from, INITIAL_BUFFER_SIZE);
         keyLength = RecordFormat.keyLength(record, 0);
-        int end = RecordFormat.keyOffset(0, flags) + keyLength;
+        int end = RecordFormat.headLength(record, 0);
         if (end > INITIAL_BUFFER_SIZE) {
             record = end > record.capacity() ? allocate(2 * end) : record;
-            int unused = fill(from, end);
+            fill(from, end);
         }
         keyAt = end - keyLength;
         keyHead = AbbreviatedKeys.word(bytes(), keyAt, keyLength);
         offset = from;
-        boolean expires = (flags & RecordFormat.EXPIRY) != 0;
-        length = RecordFormat.length(keyLength, RecordFormat.valueLength(record, 0), expires);
+        length = (int) RecordFormat.claimedLength(record, 0);
         sequence = RecordFormat.sequence(record, 0);
         tombstone = RecordFormat.kind(record, 0) == RecordFormat.TOMBSTONE;
-        expiry = expires ? RecordFormat.expiry(record, 0) : RecordFormat.NO_EXPIRY;
+        expiry = RecordFormat.expiry(record, 0);
     }
 
-    /** Reads the first {@code maxBytes} bytes of a record, and returns its flags. */
-    private int fill(int from, int maxBytes) throws IOException {
+    /** Reads the first {@code maxBytes} bytes of a record. */
+    private void fill(int from, int maxBytes) throws IOException {
         int unused = file.read(record.limit(maxBytes).position(0), Integer.toUnsignedLong(from));
         record.clear();
-        return RecordFormat.flags(record, 0);
     }
 }

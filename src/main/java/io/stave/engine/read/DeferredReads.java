@@ -48,7 +48,7 @@ final class DeferredReads implements NonBlockingReads {
         this.counters = counters;
     }
 
-    private record ColdRecord(Segment segment, Mapping mapping, int offset, int length) {}
+    private record ColdRecord(Segment segment, Mapping mapping, Location at) {}
 
     /** Returns null if the key is absent, cached or a blob's. The caller is inside the epoch. */
     private @Nullable ColdRecord locateCold(byte[] bytes) {
@@ -62,9 +62,7 @@ final class DeferredReads implements NonBlockingReads {
             }
             Segment segment = view.segmentOf(at);
             Mapping mapping = segment.mapping();
-            return cold.check(mapping, at.offset, at.length)
-                    ? new ColdRecord(segment, mapping, at.offset, at.length)
-                    : null;
+            return cold.check(mapping, at.offset, at.length) ? new ColdRecord(segment, mapping, at) : null;
         } catch (StaveException e) {
             return null; // the ordinary read reports it
         }
@@ -106,14 +104,14 @@ final class DeferredReads implements NonBlockingReads {
         return deferred ? result : null;
     }
 
-    private <R> @Nullable R readAndExit(ColdRecord at, byte[] key, long now, Decoder<R> decoder, int slot) {
+    private <R> @Nullable R readAndExit(ColdRecord record, byte[] key, long now, Decoder<R> decoder, int slot) {
         try {
             Object jfrEvent = events.beginOperation();
-            byte[] fetched = cold.fetch(at.mapping, at.offset, at.length);
+            byte[] fetched = cold.fetch(record.mapping, record.at.offset, record.at.length);
             events.ended(jfrEvent, "read");
             decoder.beforeCopy();
             RecordReader reader = READER.get();
-            try (RecordReader.Loan loan = reader.lend(at.segment, at.offset, at.length, fetched, key, 0, key.length)) {
+            try (RecordReader.Loan loan = reader.lend(record.segment, record.at, fetched, KeyBytes.of(key))) {
                 boolean expired = reader.expiry() != RecordFormat.NO_EXPIRY && reader.expiry() <= now;
                 (expired ? counters.misses : counters.hits).increment();
                 return expired ? null : decoder.decode(loan.value(), loan.sequence());
@@ -143,8 +141,8 @@ final class DeferredReads implements NonBlockingReads {
         List<ColdRecord> records = coldRecords(keys);
         // File reads need no epoch.
         ParallelReads.run(records.size(), i -> {
-            ColdRecord at = records.get(i);
-            cold.load(at.mapping, at.offset, at.length);
+            ColdRecord record = records.get(i);
+            cold.load(record.mapping, record.at.offset, record.at.length);
         });
     }
 
@@ -157,7 +155,7 @@ final class DeferredReads implements NonBlockingReads {
                 ColdRecord record = locateCold(keys.get(i));
                 if (record != null) {
                     records.add(record);
-                    bytes += record.length;
+                    bytes += record.at.length;
                 }
             }
         } finally {

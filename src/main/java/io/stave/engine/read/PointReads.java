@@ -246,8 +246,7 @@ public final class PointReads {
             for (Segment segment = locate(scratch, key); segment != null; segment = locate(scratch, key)) {
                 Location at = scratch.location;
                 byte[] fetched = fetch(segment, at.offset, at.length);
-                RecordReader.Loan loan = scratch.reader.lend(
-                        segment, at.offset, at.length, fetched, key.array(), key.offset(), key.length());
+                RecordReader.Loan loan = scratch.reader.lend(segment, at, fetched, key);
                 if (expired(scratch)) {
                     loan.close();
                 } else {
@@ -308,9 +307,7 @@ public final class PointReads {
 
     private ObservedVersion verify(Scratch scratch, Segment segment, KeyBytes key) {
         Location at = scratch.location;
-        RecordReader reader = scratch.reader;
-        byte[] fetched = fetch(segment, at.offset, at.length);
-        reader.verify(segment, at.offset, at.length, fetched, key.array(), key.offset(), key.length());
+        scratch.reader.verify(segment, at, fetch(segment, at.offset, at.length), key);
         return lastRecord(scratch);
     }
 
@@ -444,7 +441,7 @@ public final class PointReads {
         byte[] fetched = ahead != null && ahead.contains(segment.mapping(), at.offset, at.length)
                 ? ahead.record(at.offset, at.length)
                 : fetch(segment, at.offset, at.length);
-        return scratch.reader.value(segment, at.offset, at.length, fetched, key.array(), key.offset(), key.length());
+        return scratch.reader.value(segment, at, fetched, key);
     }
 
     /** Returns the bytes of a cold record, or null if it should be read through the mapping. */

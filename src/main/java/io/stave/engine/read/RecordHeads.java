@@ -49,17 +49,16 @@ public final class RecordHeads {
             return null;
         }
         ByteBuffer head = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
-        int flags = RecordFormat.flags(head, 0);
-        int keyAt = RecordFormat.keyOffset(0, flags);
+        int keyAt = RecordFormat.keyPosition(head, 0);
         int keyEnd = keyAt + key.length();
         if (keyEnd > length
                 || RecordFormat.sequence(head, 0) <= 0
                 || RecordFormat.keyLength(head, 0) != key.length()
-                || RecordFormat.valueLength(head, 0) != length - keyEnd
+                || RecordFormat.claimedLength(head, 0) != length
                 || !Arrays.equals(bytes, keyAt, keyEnd, key.array(), key.offset(), key.offset() + key.length())) {
             return null;
         }
-        long expiry = (flags & RecordFormat.EXPIRY) != 0 ? RecordFormat.expiry(head, 0) : RecordFormat.NO_EXPIRY;
+        long expiry = RecordFormat.expiry(head, 0);
         return expiry < segment.minExpiry() && clock.expired(expiry)
                 ? null
                 : new ObservedVersion(segment.handle(), offset, RecordFormat.sequence(head, 0), expiry);

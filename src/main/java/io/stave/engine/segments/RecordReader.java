@@ -3,12 +3,14 @@ package io.stave.engine.segments;
 import io.stave.CorruptionException;
 import io.stave.KeyCollisionException;
 import io.stave.StoreIOException;
+import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.CompressedRecords;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.MappedCopy;
 import io.stave.engine.io.Mapping;
+import io.stave.engine.keydir.Location;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -61,28 +63,16 @@ public final class RecordReader {
     }
 
     /**
-     * Returns a copy of the value of the record at {@code offset}, decompressed if necessary.
+     * Returns a copy of the value of a record, decompressed if necessary.
      *
      * @throws CorruptionException if the record is corrupt
      * @throws KeyCollisionException if the record is valid but has a different key
      * @throws StoreIOException on an I/O error
      */
-    public byte[] value(Segment segment, int offset, int length, byte[] key, int keyOffset, int keyLength) {
-        return value(segment, offset, length, null, key, keyOffset, keyLength);
-    }
-
-    /** The same for a record that may have been fetched. */
-    public byte[] value(
-            Segment segment,
-            int offset,
-            int length,
-            byte @Nullable [] fetched,
-            byte[] key,
-            int keyOffset,
-            int keyLength) {
-        byte[] longValue = read(segment, offset, length, fetched, keyLength, true);
-        checkKey(segment, offset, key, keyOffset, keyLength);
-        return decode(segment, offset, length, longValue);
+    public byte[] value(Segment segment, Location at, byte @Nullable [] fetched, KeyBytes key) {
+        byte[] longValue = read(segment, at.offset, at.length, fetched, key.length(), true);
+        checkKey(segment, at.offset, key);
+        return decode(segment, at.offset, at.length, longValue);
     }
 
     /**
@@ -132,21 +122,9 @@ public final class RecordReader {
      * Verifies a record without copying out its value, and sets {@link #sequence()} and {@link #expiry()}. Throws like
      * {@link #value}.
      */
-    public void verify(Segment segment, int offset, int length, byte[] key, int keyOffset, int keyLength) {
-        verify(segment, offset, length, null, key, keyOffset, keyLength);
-    }
-
-    /** The same for a record that may have been fetched. */
-    public void verify(
-            Segment segment,
-            int offset,
-            int length,
-            byte @Nullable [] fetched,
-            byte[] key,
-            int keyOffset,
-            int keyLength) {
-        read(segment, offset, length, fetched, keyLength, false);
-        checkKey(segment, offset, key, keyOffset, keyLength);
+    public void verify(Segment segment, Location at, byte @Nullable [] fetched, KeyBytes key) {
+        read(segment, at.offset, at.length, fetched, key.length(), false);
+        checkKey(segment, at.offset, key);
     }
 
     /** Verifies a record without checking its key, and returns its sequence. Throws like {@link #value}. */
@@ -193,27 +171,15 @@ public final class RecordReader {
      * Verifies a record and returns a zero-copy view of its value, which pins the mapping until the loan is closed.
      * Returns a copy if the value is compressed or the mapping cannot be lent. Throws like {@link #value}.
      */
-    public Loan lend(Segment segment, int offset, int length, byte[] key, int keyOffset, int keyLength) {
-        return lend(segment, offset, length, null, key, keyOffset, keyLength);
-    }
-
-    /** The same for a record that may have been fetched. */
-    public Loan lend(
-            Segment segment,
-            int offset,
-            int length,
-            byte @Nullable [] fetched,
-            byte[] key,
-            int keyOffset,
-            int keyLength) {
+    public Loan lend(Segment segment, Location at, byte @Nullable [] fetched, KeyBytes key) {
         Mapping lender = segment.mapping();
         if (fetched == null && lender.canLend()) {
-            verify(segment, offset, length, key, keyOffset, keyLength);
+            verify(segment, at, null, key);
             if (!compressed) {
-                return new Loan(lender.lend(offset + headLength, length - headLength), sequence, lender);
+                return new Loan(lender.lend(at.offset + headLength, at.length - headLength), sequence, lender);
             }
         }
-        byte[] value = value(segment, offset, length, fetched, key, keyOffset, keyLength);
+        byte[] value = value(segment, at, fetched, key);
         return new Loan(ByteBuffer.wrap(value).asReadOnlyBuffer(), sequence, null);
     }
 
@@ -259,14 +225,12 @@ public final class RecordReader {
             headView = ByteBuffer.wrap(head).order(ByteOrder.LITTLE_ENDIAN);
         }
         MappedCopy.copy(bytes, start, head, wanted);
-        int flags = RecordFormat.flags(headView, 0);
         int claimedKey = RecordFormat.keyLength(headView, 0);
-        headLength = RecordFormat.keyOffset(0, flags) + claimedKey;
+        long claimed = RecordFormat.claimedLength(headView, 0);
+        headLength = RecordFormat.headLength(headView, 0);
         sequence = RecordFormat.sequence(headView, 0);
-        long claimed = (long) headLength + RecordFormat.valueLength(headView, 0);
-        compressed = (flags & RecordFormat.COMPRESSED) != 0;
-        boolean expires = (flags & RecordFormat.EXPIRY) != 0;
-        expiry = expires ? RecordFormat.expiry(headView, 0) : RecordFormat.NO_EXPIRY;
+        expiry = RecordFormat.expiry(headView, 0);
+        compressed = (RecordFormat.flags(headView, 0) & RecordFormat.COMPRESSED) != 0;
         if (claimedKey != keyLength || claimed != length || headLength > length) {
             throw mismatch(segment, bytes, offset, length, keyLength, claimedKey, claimed);
         }
@@ -303,9 +267,9 @@ public final class RecordReader {
         }
     }
 
-    private void checkKey(Segment segment, int offset, byte[] key, int keyOffset, int keyLength) {
-        int from = headLength - keyLength;
-        if (!Arrays.equals(head, from, headLength, key, keyOffset, keyOffset + keyLength)) {
+    private void checkKey(Segment segment, int offset, KeyBytes key) {
+        int from = headLength - key.length();
+        if (!Arrays.equals(head, from, headLength, key.array(), key.offset(), key.offset() + key.length())) {
             throw new KeyCollisionException(segment.name(), offset);
         }
     }

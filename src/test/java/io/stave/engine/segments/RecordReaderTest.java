@@ -10,10 +10,12 @@ import io.stave.CorruptionException;
 import io.stave.KeyCollisionException;
 import io.stave.StaveException;
 import io.stave.StoreIOException;
+import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.StoreId;
+import io.stave.engine.keydir.Location;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
@@ -73,16 +75,23 @@ class RecordReaderTest {
         return length;
     }
 
+    private static Location location(int offset, int length) {
+        Location at = new Location();
+        at.offset = offset;
+        at.length = length;
+        return at;
+    }
+
     private byte[] value(int offset, int length, byte[] key) {
-        return reader.value(segment, offset, length, key, 0, key.length);
+        return reader.value(segment, location(offset, length), null, KeyBytes.of(key));
     }
 
     private void verify(int offset, int length, byte[] key) {
-        reader.verify(segment, offset, length, key, 0, key.length);
+        reader.verify(segment, location(offset, length), null, KeyBytes.of(key));
     }
 
     private RecordReader.Loan lend(int offset, int length, byte[] key) {
-        return reader.lend(segment, offset, length, key, 0, key.length);
+        return reader.lend(segment, location(offset, length), null, KeyBytes.of(key));
     }
 
     @Test
@@ -108,7 +117,8 @@ class RecordReaderTest {
     void lookupKeyMayBeASliceOfAnArray() {
         int length = put(AT, KEY, VALUE, 42, 0);
         byte[] around = ("__the key__").getBytes(UTF_8);
-        assertArrayEquals(VALUE, reader.value(segment, AT, length, around, 2, KEY.length));
+        assertArrayEquals(
+                VALUE, reader.value(segment, location(AT, length), null, new KeyBytes(around, 2, KEY.length)));
     }
 
     @Test
@@ -303,7 +313,7 @@ class RecordReaderTest {
         };
         Segment cut = TestSegments.sealed(STORE, ID, broken, 1000, 1);
         StoreIOException failure =
-                assertThrows(StoreIOException.class, () -> reader.value(cut, AT, 36, KEY, 0, KEY.length));
+                assertThrows(StoreIOException.class, () -> reader.value(cut, location(AT, 36), null, KeyBytes.of(KEY)));
         assertTrue(failure.getMessage().contains(cut.name())
                 && failure.getMessage().contains("" + AT));
     }

@@ -1,8 +1,10 @@
 package io.stave.engine.format.segment;
 
+import io.stave.engine.common.KeyBytes;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreId;
+import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.RecordReader;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
@@ -46,6 +48,8 @@ public class RecordBenchmark {
 
     private final StoreId store = StoreId.random();
     private final byte[] key = new byte[KEY_BYTES];
+    private final KeyBytes lookupKey = KeyBytes.of(key);
+    private final Location location = new Location();
     private final RecordReader reader = new RecordReader();
     private byte[] value;
     private int length;
@@ -61,6 +65,7 @@ public class RecordBenchmark {
         random.nextBytes(value);
         random.nextBytes(key);
         length = RecordFormat.length(KEY_BYTES, valueBytes, false);
+        location.set(1, Location.pack(AT, length, 0));
         buffer = ByteBuffer.allocateDirect(AT + length).order(ByteOrder.LITTLE_ENDIAN);
         encode();
         path = Files.createTempDirectory("stave-benchmark-");
@@ -87,12 +92,12 @@ public class RecordBenchmark {
 
     @Benchmark
     public byte[] decode() {
-        return reader.value(segment, AT, length, key, 0, KEY_BYTES);
+        return reader.value(segment, location, null, lookupKey);
     }
 
     @Benchmark
     public RecordReader verify() {
-        reader.verify(segment, AT, length, key, 0, KEY_BYTES);
+        reader.verify(segment, location, null, lookupKey);
         return reader;
     }
 }

@@ -67,7 +67,7 @@ public final class RecordCursor implements KeyEntry {
 
     @Override
     public long expiry() {
-        return hasExpiry() ? RecordFormat.expiry(buffer, position) : 0;
+        return RecordFormat.expiry(buffer, position);
     }
 
     @Override

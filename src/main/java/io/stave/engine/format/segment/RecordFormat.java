@@ -278,13 +278,42 @@ public final class RecordFormat {
         return Byte.toUnsignedInt(record.get(at + FLAGS_OFFSET));
     }
 
-    /** The expiry in epoch milliseconds. Valid only if the {@link #EXPIRY} flag is set. */
+    /** The expiry in epoch milliseconds, or {@link #NO_EXPIRY}. */
     public static long expiry(ByteBuffer record, int at) {
-        return record.getLong(at + HEADER_LENGTH);
+        return (flags(record, at) & EXPIRY) != 0 ? record.getLong(at + HEADER_LENGTH) : NO_EXPIRY;
     }
 
-    /** Formats header fields for an error message. */
-    static String describe(int kind, int flags, int keyLength, int valueLength) {
+    /** Where in the buffer the key starts. */
+    public static int keyPosition(ByteBuffer record, int at) {
+        return keyOffset(at, flags(record, at));
+    }
+
+    /** The length of the record's head: its header, expiry and key. */
+    public static int headLength(ByteBuffer record, int at) {
+        return valueOffset(0, flags(record, at), keyLength(record, at));
+    }
+
+    /** The length of the whole record according to its header. It fits an int if the header is valid. */
+    public static long claimedLength(ByteBuffer record, int at) {
+        return (long) headLength(record, at) + valueLength(record, at);
+    }
+
+    /** Whether the header's fields are {@linkplain #isValid valid}. The checksum is not verified. */
+    public static boolean hasValidHeader(ByteBuffer record, int at) {
+        return isValid(
+                kind(record, at),
+                flags(record, at),
+                sequence(record, at),
+                keyLength(record, at),
+                valueLength(record, at));
+    }
+
+    /** Formats a record's header for an error message. */
+    static String describe(ByteBuffer record, int at) {
+        return describe(kind(record, at), flags(record, at), keyLength(record, at), valueLength(record, at));
+    }
+
+    private static String describe(int kind, int flags, int keyLength, int valueLength) {
         return "kind " + kind + ", flags " + flags + ", key length " + keyLength + ", value length "
                 + Integer.toUnsignedString(valueLength);
     }

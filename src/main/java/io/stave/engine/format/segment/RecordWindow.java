@@ -104,14 +104,10 @@ final class RecordWindow {
         }
         ByteBuffer buffer = window.buffer();
         int position = window.position(at);
-        int kind = RecordFormat.kind(buffer, position);
-        int flags = RecordFormat.flags(buffer, position);
-        int keyLength = RecordFormat.keyLength(buffer, position);
-        int valueLength = RecordFormat.valueLength(buffer, position);
-        if (!RecordFormat.isValid(kind, flags, RecordFormat.sequence(buffer, position), keyLength, valueLength)) {
-            return damage("a header that claims " + RecordFormat.describe(kind, flags, keyLength, valueLength));
+        if (!RecordFormat.hasValidHeader(buffer, position)) {
+            return damage("a header that claims " + RecordFormat.describe(buffer, position));
         }
-        int length = RecordFormat.length(keyLength, valueLength, (flags & RecordFormat.EXPIRY) != 0);
+        int length = (int) RecordFormat.claimedLength(buffer, position);
         if (!window.load(at, length)) {
             return damage("a header that claims " + length + " bytes with only " + (limit - at) + " left");
         }
@@ -138,11 +134,7 @@ final class RecordWindow {
 
     /** Returns the length of a record that is still in the window. */
     int length(long at) {
-        ByteBuffer buffer = window.buffer();
-        int position = window.position(at);
-        boolean expiry = (RecordFormat.flags(buffer, position) & RecordFormat.EXPIRY) != 0;
-        return RecordFormat.length(
-                RecordFormat.keyLength(buffer, position), RecordFormat.valueLength(buffer, position), expiry);
+        return (int) RecordFormat.claimedLength(window.buffer(), window.position(at));
     }
 
     /** Returns the checksum, without its mask, of a verified record that is still in the window. */

@@ -89,13 +89,7 @@ public final class SyncMarkerSearch {
             return 0;
         }
         long synced = RecordFormat.sequence(buffer, position);
-        boolean possible = synced <= at
-                && RecordFormat.isValid(
-                        RecordFormat.SYNC_MARKER,
-                        RecordFormat.flags(buffer, position),
-                        synced,
-                        RecordFormat.keyLength(buffer, position),
-                        RecordFormat.valueLength(buffer, position));
+        boolean possible = synced <= at && RecordFormat.hasValidHeader(buffer, position);
         return possible && RecordFormat.verify(buffer, position, LENGTH, ChecksumMask.at(seed, at)) ? synced : 0;
     }
 }

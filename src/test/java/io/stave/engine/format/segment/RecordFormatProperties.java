@@ -54,9 +54,10 @@ class RecordFormatProperties {
         assertEquals(key.length, RecordFormat.keyLength(b, at));
         assertEquals(value.length, RecordFormat.valueLength(b, at));
         assertEquals(stored, RecordFormat.storedChecksum(b, at));
-        if (expires) {
-            assertEquals(expiry, RecordFormat.expiry(b, at));
-        }
+        assertEquals(expires ? expiry : RecordFormat.NO_EXPIRY, RecordFormat.expiry(b, at));
+        assertEquals(length, RecordFormat.claimedLength(b, at));
+        assertEquals(length - value.length, RecordFormat.headLength(b, at));
+        assertTrue(RecordFormat.hasValidHeader(b, at));
         assertTrue(RecordFormat.verify(b, at, length, mask));
         assertFalse(RecordFormat.verify(b, at, length, mask + 1));
         assertEquals(
