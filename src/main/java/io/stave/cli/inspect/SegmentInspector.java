@@ -14,6 +14,7 @@ import io.stave.engine.format.segment.SyncMarkerSearch;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.repair.DictionaryCopies;
+import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -129,7 +130,7 @@ final class SegmentInspector {
         anomalies.add(Anomaly.dictionary(directory, file.name(), damaged, segment != null, hintGood));
         verifiedTo = SegmentHeader.LENGTH;
         if (segment != null) {
-            requireLength(segment, file);
+            SegmentVerifier.checkLength(file, segment);
         }
         if (!damaged.isLost()) {
             SegmentWalk walk = new SegmentWalk();
@@ -153,15 +154,8 @@ final class SegmentInspector {
         }
     }
 
-    private static void requireLength(ListedSegment segment, ReadableFile file) throws IOException {
-        if (file.length() < segment.length()) {
-            throw new CorruptionException(
-                    file.name(), file.length(), segment.length() + " bytes", file.length() + " bytes");
-        }
-    }
-
     private void readSealed(ListedSegment segment, ReadableFile file, SegmentHeader read) throws IOException {
-        requireLength(segment, file);
+        SegmentVerifier.checkLength(file, segment);
         ScanResult result = scan(file, read, segment.length(), false);
         synced = segment.length();
         if (result.end() != segment.length()) {

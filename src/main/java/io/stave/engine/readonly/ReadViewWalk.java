@@ -1,6 +1,5 @@
 package io.stave.engine.readonly;
 
-import io.stave.CorruptionException;
 import io.stave.StoredRecord;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.format.blob.BlobReference;
@@ -52,48 +51,28 @@ final class ReadViewWalk implements StoredRecord {
     }
 
     void walk(Visitor visitor) throws IOException {
-        for (Segment next : view.segments().list()) {
-            segment = next;
-            for (long from = SegmentHeader.LENGTH; from < next.length(); ) {
-                from = walk(visitor, from);
+        SegmentWalk.DamageHandler skip = damage -> {
+            long resumeAt = segment.hint().recordAfter(damage.offset(), segment.length());
+            visitor.damaged(damage, resumeAt - damage.offset());
+            return resumeAt;
+        };
+        for (Segment listed : view.segments().list()) {
+            segment = listed;
+            if (listed.length() > SegmentHeader.LENGTH) {
+                walkSegment(visitor, skip);
             }
         }
     }
 
-    /** Visits records from an offset until the end or a corrupt record. Returns the offset at which to resume. */
-    private long walk(Visitor visitor, long from) throws IOException {
-        walk.open(new MappedFile(segment.name(), segment.mapping()), segment, from, segment.length());
+    private void walkSegment(Visitor visitor, SegmentWalk.DamageHandler skip) throws IOException {
+        walk.open(new MappedFile(segment.name(), segment.mapping()), segment, SegmentHeader.LENGTH, segment.length());
         try {
-            for (RecordCursor next = next(); next != null; next = next()) {
+            for (RecordCursor next = walk.nextIntact(skip); next != null; next = walk.nextIntact(skip)) {
                 record = next;
                 visitor.record(this);
             }
-            return segment.length();
-        } catch (Damage e) {
-            long resumeAt = segment.hint().recordAfter(e.found.offset(), segment.length());
-            visitor.damaged(e.found, resumeAt - e.found.offset());
-            return resumeAt;
         } finally {
             walk.close();
-        }
-    }
-
-    /** Distinguishes corruption found by the walk from exceptions thrown by the visitor. */
-    private static final class Damage extends Exception {
-        private static final long serialVersionUID = 1L;
-        private final CorruptionException found;
-
-        Damage(CorruptionException found) {
-            super(found);
-            this.found = found;
-        }
-    }
-
-    private @Nullable RecordCursor next() throws IOException, Damage {
-        try {
-            return walk.next();
-        } catch (CorruptionException e) {
-            throw new Damage(e);
         }
     }
 

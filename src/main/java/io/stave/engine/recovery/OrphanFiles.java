@@ -186,21 +186,19 @@ public final class OrphanFiles {
         long known = own || mayHaveMerged() ? ManifestEditor.lastKnownSequence(manifest) : sealed;
         // Only a merge after this MANIFEST can have put old and new records into one file.
         long conclusive = MergedFile.precedes(merged, manifest) ? sealed : 0;
-        SegmentWalk walk = new SegmentWalk();
         long end = RecordSearch.dataEnd(file, SegmentHeader.LENGTH);
-        for (long at = SegmentHeader.LENGTH; at < end; ) {
-            walk.open(file, writer, id, at, file.length());
-            try {
-                for (RecordCursor record = walk.next(); record != null; record = walk.next()) {
-                    if (record.sequence() > known || record.sequence() <= conclusive) {
-                        return record.sequence() > known;
-                    }
-                }
-                return false;
-            } catch (CorruptionException e) {
-                at = walk.offset() < end
-                        ? RecordSearch.next(file, writer, id, walk.offset() + 1, file.length(), Long.MAX_VALUE)
-                        : end;
+        if (end == SegmentHeader.LENGTH) {
+            return false;
+        }
+        long length = file.length();
+        SegmentWalk walk = new SegmentWalk();
+        walk.open(file, writer, id, SegmentHeader.LENGTH, length);
+        SegmentWalk.DamageHandler skip = damage -> walk.offset() < end
+                ? RecordSearch.next(file, writer, id, walk.offset() + 1, length, Long.MAX_VALUE)
+                : length;
+        for (RecordCursor record = walk.nextIntact(skip); record != null; record = walk.nextIntact(skip)) {
+            if (record.sequence() > known || record.sequence() <= conclusive) {
+                return record.sequence() > known;
             }
         }
         return false;

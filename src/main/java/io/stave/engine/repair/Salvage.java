@@ -1,6 +1,5 @@
 package io.stave.engine.repair;
 
-import io.stave.CorruptionException;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.CompressedRecords;
@@ -64,18 +63,17 @@ final class Salvage {
             // The last record may itself end in zeros, so trailing zeros are read but not counted as lost.
             long used = end == WHOLE_FILE ? RecordSearch.dataEnd(file, 0) : limit;
             SegmentWalk walk = new SegmentWalk();
-            long at = SegmentHeader.LENGTH;
-            while (at < used) {
-                walk.open(file, segment.storeId(), segment.id(), at, limit);
-                at = walk(walk, visitor);
-                walk.close();
-                if (at < used) {
-                    long next = RecordSearch.next(
-                            file, segment.storeId(), segment.id(), at + 1, limit, maxSequenceField(length));
-                    lost.add(new Damage.Range(at, Math.min(next, used)));
-                    at = next;
+            walk.open(file, segment.storeId(), segment.id(), SegmentHeader.LENGTH, limit);
+            visit(walk, visitor, damage -> {
+                long at = walk.offset();
+                if (at >= used) {
+                    return limit;
                 }
-            }
+                long next = RecordSearch.next(
+                        file, segment.storeId(), segment.id(), at + 1, limit, maxSequenceField(length));
+                lost.add(new Damage.Range(at, Math.min(next, used)));
+                return next;
+            });
             if (end != WHOLE_FILE && length < end) {
                 lost.add(new Damage.Range(Math.max(length, SegmentHeader.LENGTH), end));
             }
@@ -86,18 +84,8 @@ final class Salvage {
         }
     }
 
-    /** Visits records until a corrupt one or the end, and returns that offset. */
-    private long walk(SegmentWalk walk, RecordVisitor visitor) throws IOException {
-        while (true) {
-            RecordCursor record;
-            try {
-                record = walk.next();
-            } catch (CorruptionException e) {
-                return walk.offset();
-            }
-            if (record == null) {
-                return walk.offset();
-            }
+    private void visit(SegmentWalk walk, RecordVisitor visitor, SegmentWalk.DamageHandler skip) throws IOException {
+        for (RecordCursor record = walk.nextIntact(skip); record != null; record = walk.nextIntact(skip)) {
             if (record.compressed() && record.dictionary() == null) {
                 loseUndecodable(record);
             } else {

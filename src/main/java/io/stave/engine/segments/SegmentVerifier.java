@@ -53,12 +53,17 @@ public final class SegmentVerifier {
         String name = SegmentNames.segment(segment.id());
         try (ReadableFile file = files.open(segment)) {
             SegmentHeader.read(file, segment.storeId(), segment.id());
-            if (file.length() < segment.length()) {
-                throw new CorruptionException(
-                        name, file.length(), segment.length() + " bytes", file.length() + " bytes");
-            }
+            checkLength(file, segment);
         } catch (NoSuchFileException e) {
             throw new CorruptionException(name, 0, "a sealed segment of " + segment.length() + " bytes", "no file");
+        }
+    }
+
+    /** Checks that the file is at least as long as the MANIFEST says. */
+    public static void checkLength(ReadableFile file, ListedSegment segment) throws IOException {
+        if (file.length() < segment.length()) {
+            throw new CorruptionException(
+                    file.name(), file.length(), segment.length() + " bytes", file.length() + " bytes");
         }
     }
 }

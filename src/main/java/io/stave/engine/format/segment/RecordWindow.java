@@ -50,10 +50,8 @@ final class RecordWindow {
     void open(ReadableFile file, long newMaskSeed, long newLimit) {
         maskSeed = newMaskSeed;
         limit = newLimit;
-        storedChecksum = 0;
-        computedChecksum = 0;
-        reason = "";
         source = file;
+        forgetDamage();
         forgetDictionary();
         window.open(file, newLimit);
     }
@@ -61,6 +59,13 @@ final class RecordWindow {
     /** Takes the dictionary from the segment that was just opened, instead of reading it again. */
     void useDictionaryOf(SegmentSource segment) {
         dictionaryCache = segment;
+    }
+
+    /** Clears the details of the last corrupt record, which would otherwise be reported for the next one. */
+    void forgetDamage() {
+        storedChecksum = 0;
+        computedChecksum = 0;
+        reason = "";
     }
 
     private void forgetDictionary() {

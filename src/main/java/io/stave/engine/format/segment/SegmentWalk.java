@@ -91,6 +91,25 @@ public final class SegmentWalk {
         return null;
     }
 
+    /** Decides where a walk continues after a corrupt record. */
+    @FunctionalInterface
+    public interface DamageHandler {
+        /** Returns the offset of a later record, or the end of the range. */
+        long resumeAt(CorruptionException damage) throws IOException;
+    }
+
+    /** Like {@link #next()}, but reports each corrupt record to {@code handler}, and continues where that says. */
+    public @Nullable RecordCursor nextIntact(DamageHandler handler) throws IOException {
+        while (true) {
+            try {
+                return next();
+            } catch (CorruptionException e) {
+                at = handler.resumeAt(e);
+                window.forgetDamage();
+            }
+        }
+    }
+
     private CorruptionException damaged(int outcome) {
         boolean checksum = outcome == RecordWindow.DAMAGE && window.storedChecksum() != window.computedChecksum();
         return new CorruptionException(

@@ -91,6 +91,30 @@ class SegmentWalkTest {
     }
 
     @Test
+    void walkPastDamageReportsEachCorruptRecordByItsOwnCause() throws IOException {
+        image.put("a", "1").put("b", "2").put("c", "3").put("d", "4");
+        int length = RecordFormat.length(1, 1, false);
+        int third = SegmentHeader.LENGTH + 2 * length;
+        byte[] damaged = image.toBytes();
+        damaged[SegmentHeader.LENGTH + length - 1] ^= 0x10;
+        Arrays.fill(damaged, third, third + length, (byte) 0xFF);
+        open(damaged, SegmentHeader.LENGTH, image.end());
+        List<CorruptionException> found = new ArrayList<>();
+        SegmentWalk.DamageHandler skip = damage -> {
+            found.add(damage);
+            return damage.offset() + length;
+        };
+        List<Seen> seen = new ArrayList<>();
+        for (RecordCursor record = walk.nextIntact(skip); record != null; record = walk.nextIntact(skip)) {
+            seen.add(Seen.of(record));
+        }
+        assertEquals(List.of(image.records.get(1), image.records.get(3)), seen);
+        assertEquals(2, found.size());
+        assertTrue(found.get(0).actual().startsWith("bytes whose checksum"), found::toString);
+        assertTrue(found.get(1).actual().startsWith("a header that claims"), found::toString);
+    }
+
+    @Test
     void truncatedSegmentIsReportedAsCorruption() {
         fill();
         for (int cut : new int[] {image.end() - 3, image.end() - RecordFormat.SYNC_MARKER_LENGTH, 70}) {
