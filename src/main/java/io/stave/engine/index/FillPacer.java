@@ -4,16 +4,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Decides when a scan may fill leaves. Fills may take an eighth of the time that scans spend seeking in segments, and
+ * Decides when a scan may fill leaves. Fills may take a third of the time that scans spend seeking in segments, and
  * the time that the index saves them. So a range that is scanned once pays little, a hot one is indexed after a few
  * scans, and a large one faster and faster. Thread-safe; a race only shifts a fill.
  */
 public final class FillPacer {
 
-    private static final int MISS_SHARE = 8;
+    private static final int MISS_SHARE = 3;
 
     /** A fill that displaces other leaves may gain nothing, so it counts this many times. */
-    private static final int EVICTION_FACTOR = 8;
+    private static final int EVICTION_FACTOR = 16;
 
     /** Limits how long fills can go on at once, for example after a scan that had to sort a segment. */
     private static final long MAX_CREDIT_NANOS = 500_000;

@@ -88,7 +88,10 @@ public final class RangeIndex implements IndexMemory.User {
 
     // ---- scans
 
-    /** Changes with every group that is published while there are leaves, and is odd during its publication. */
+    /**
+     * Changes with every group that is published while there are leaves, and is odd during its publication. It also
+     * changes when the last leaf is dropped, which a cursor may still be reading.
+     */
     public long stamp() {
         return stamp;
     }
@@ -104,9 +107,17 @@ public final class RangeIndex implements IndexMemory.User {
 
     /** Drops the keys of a leaf that have expired by this time, unless a writer is busy. */
     public void dropExpired(Leaf leaf, long time) {
+        shrink(() -> leaves.dropExpired(leaf.from(), time));
+    }
+
+    /** Drops keys or leaves outside a group, unless a writer is busy. */
+    private void shrink(Runnable change) {
         if (tryLock()) {
             try {
-                leaves.dropExpired(leaf.from(), time);
+                change.run();
+                if (leaves.bytes() == 0) {
+                    clear();
+                }
             } catch (OutOfMemoryError e) {
                 clear();
             } finally {
@@ -276,19 +287,13 @@ public final class RangeIndex implements IndexMemory.User {
 
     @Override
     public void evict() {
-        if (tryLock()) {
-            try {
-                leaves.evict();
-            } catch (OutOfMemoryError e) {
-                clear();
-            } finally {
-                lock.unlock();
-            }
-        }
+        shrink(leaves::evict);
     }
 
     /** Drops all leaves, and dooms a fill in progress. The caller holds the lock. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // under the lock
     public void clear() {
+        stamp += 2;
         Fill running = fill;
         if (running != null) {
             running.missedChanges = true;

@@ -1,5 +1,8 @@
 package io.stave.engine.range;
 
+import java.util.Arrays;
+import java.io.IOException;
+import io.stave.Entry;
 import io.stave.engine.read.Extent;
 import io.stave.engine.read.ReadAhead;
 import io.stave.engine.read.ReadPath;
@@ -15,37 +18,66 @@ final class CursorReadAhead {
     /** Up to this many keys, the window doubles. Beyond that, it is a quarter of the keys reached so far. */
     private static final int MAX_DOUBLED_WINDOW = 32;
 
+    private static final @Nullable Entry[] NONE = {};
+
+    private final RangeSource source;
     private final ReadAhead reads;
-    private List<@Nullable Extent> window = List.of();
-    private int next;
     private long reached;
     private long predicted;
-    private long warmed;
 
-    CursorReadAhead(ReadAhead reads) {
-        this.reads = reads;
+    // Cold records.
+    private List<@Nullable Extent> window = List.of();
+    private int next;
+
+    // Cached records of the current leaf.
+    private @Nullable Entry[] early = NONE;
+    private int nextEarly;
+
+    CursorReadAhead(RangeSource source) {
+        this.source = source;
+        this.reads = source.readAhead();
     }
 
-    /** Returns the extent of the current key, if any. After a retry it may be another key's, which the read ignores. */
+    /** Returns the entry of the current key, or null if it is absent. */
     @Nullable
-    Extent advance(CandidateKeys keys) {
+    Entry entry(CandidateKeys keys) throws IOException {
         if (reached == 0) {
             predicted = keys.lengths().start();
         }
         keys.lengths().countEntry();
-        if (next == window.size() && reads.isWorthwhile() && windowSize() > 1) {
-            window = reads.fetch(keys.peek((int) Math.min(windowSize(), ReadAhead.MAX_KEYS)));
-            next = 0;
-        } else if (reached >= warmed && keys.located() == null && windowSize() > 1 && !reads.isWorthwhile()) {
-            warmed = reached + reads.warm(keys.peek((int) Math.min(windowSize(), ReadPath.PREFETCH_BATCH)));
+        if (next == window.size() && nextEarly == early.length && windowSize() > 1) {
+            readAhead(keys);
         }
         reached++;
-        return next < window.size() ? window.get(next++) : null;
+        Entry entry = nextEarly < early.length ? early[nextEarly] : null;
+        Extent extent = next < window.size() ? window.get(next) : null;
+        skip();
+        if (entry != null && Arrays.equals(entry.key(), keys.key()) && source.accepts(keys, entry)) {
+            return entry;
+        }
+        try {
+            return source.entry(keys, extent); // after a retry the extent may be another key's, which the read ignores
+        } catch (IOException | RuntimeException e) {
+            nextEarly = early.length; // the cursor may continue in another leaf
+            throw e;
+        }
+    }
+
+    private void readAhead(CandidateKeys keys) {
+        if (reads.isWorthwhile()) {
+            window = reads.fetch(keys.peek((int) Math.min(windowSize(), ReadAhead.MAX_KEYS)));
+            next = 0;
+        } else if (keys.located() == null) {
+            List<byte[]> coming = keys.peek((int) Math.min(windowSize(), ReadPath.PREFETCH_BATCH));
+            early = keys.isExact() ? reads.read(coming) : new Entry[reads.warm(coming)];
+            nextEarly = 0;
+        }
     }
 
     /** Passes a key that is not read, and so does not make the scan count as longer. */
     void skip() {
         next = Math.min(next + 1, window.size());
+        nextEarly = Math.min(nextEarly + 1, early.length);
     }
 
     private long windowSize() {

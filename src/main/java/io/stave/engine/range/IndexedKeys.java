@@ -127,7 +127,8 @@ public final class IndexedKeys extends CandidateKeys {
         if (merged != null) {
             return merged.peek(count);
         }
-        List<byte[]> keys = new ArrayList<>(List.of(key));
+        List<byte[]> keys = new ArrayList<>(count);
+        keys.add(key.clone()); // the arrays may be passed to the application
         for (int i = next; leaf != null && i != end && keys.size() < count; i += step) {
             if (!leaf.hasExpired(i, time)) {
                 keys.add(leaf.key(i));

@@ -1,5 +1,6 @@
 package io.stave.engine.range;
 
+import java.time.Instant;
 import io.stave.CorruptionException;
 import io.stave.Entry;
 import io.stave.StaveException;
@@ -208,6 +209,16 @@ public final class LiveKeys implements RangeSource {
             reads.points().forgetMiss();
         }
         return entry;
+    }
+
+    @Override
+    public boolean accepts(CandidateKeys keys, Entry early) {
+        Instant expiry = early.expiry();
+        boolean current = keys.isExact() && (expiry == null || timeline.now().getAsLong() < expiry.toEpochMilli());
+        if (current) {
+            reads.points().count(true);
+        }
+        return current;
     }
 
     /** Frees the sorted keys. Called when the store is closed. */

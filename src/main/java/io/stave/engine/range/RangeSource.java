@@ -30,6 +30,9 @@ public interface RangeSource {
     @Nullable
     Entry entry(CandidateKeys keys, @Nullable Extent ahead) throws IOException;
 
+    /** Whether {@link #entry} would return this entry, which was read since {@code keys} entered its current leaf. */
+    boolean accepts(CandidateKeys keys, Entry early);
+
     ReadAhead readAhead();
 
     /** Returns the number of keys within the bounds if it is known without a scan, or else -1. */

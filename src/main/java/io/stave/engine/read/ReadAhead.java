@@ -1,5 +1,6 @@
 package io.stave.engine.read;
 
+import io.stave.Entry;
 import io.stave.StaveException;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.io.MappedCopy;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Locates keys that are about to be read, and overlaps the waits for their records: for the disk ({@link #fetch}), or
  * for main memory ({@link #warm}). Thread-safe.
  *
- * <p>This never affects a result. Each key is looked up again when its turn comes, and the fetched bytes are used only
+ * <p>Neither affects a result. Each key is looked up again when its turn comes, and the fetched bytes are used only
  * if it still has the same location. Errors, too, are left for that read to report.
  */
 public final class ReadAhead {
@@ -30,15 +31,9 @@ public final class ReadAhead {
     /** A fetch ends once it spans this many bytes, which limits the heap that an idle cursor holds. */
     private static final int MAX_BYTES = 1 << 20;
 
-    /** The processor's own prefetcher finds the rest of a longer record. */
-    private static final int MAX_WARM_BYTES = 256;
-
     private final ReadPath path;
     private final ReaderEpoch epoch;
     private final ColdReads cold;
-
-    @SuppressWarnings("unused") // keeps the loads of warm from being optimized away
-    private static long touched;
 
     ReadAhead(ReadPath path, ReaderEpoch epoch, ColdReads cold) {
         this.path = path;
@@ -125,60 +120,28 @@ public final class ReadAhead {
         return byKey;
     }
 
-    /**
-     * Loads the keydir slots and the records of the first few keys into the CPU cache. In a large store, these two
-     * cache misses are most of the time of a get.
-     *
-     * @return how many keys that covers, at least one
-     */
+    /** Loads the keydir slots and the records of the first few keys into the CPU cache, and returns how many. */
     public int warm(List<byte[]> keys) {
-        int count = Math.min(keys.size(), ReadPath.PREFETCH_BATCH);
-        if (count == 1) {
-            return 1;
-        }
-        long[] highs = new long[count];
-        int[] lows = new int[count];
-        for (int i = 0; i < count; i++) {
-            Fingerprint fingerprint = path.fingerprint(KeyBytes.of(keys.get(i)));
-            highs[i] = fingerprint.high;
-            lows[i] = fingerprint.low;
-        }
-        ByteBuffer[] buffers = new ByteBuffer[count];
-        int[] starts = new int[count];
-        int[] ends = new int[count];
-        Location at = new Location();
-        int slot = epoch.enter();
-        try {
-            long sum = path.prefetch(count, i -> highs[i]);
-            int found = 0;
-            for (int i = 0; i < count && !cold.mayHaveMisses(); i++) {
-                Mapping mapping = locate(highs[i], lows[i], KeyBytes.of(keys.get(i)), at);
-                if (mapping != null
-                        && (long) at.offset + at.length <= mapping.length()
-                        && !cold.isCold(mapping, at.offset, at.length)) {
-                    buffers[found] = mapping.buffer();
-                    starts[found] = at.offset;
-                    ends[found++] = at.offset + Math.min(at.length, MAX_WARM_BYTES);
-                }
-            }
-            if (sum + MappedCopy.touch(buffers, starts, ends, cold.mayHaveMisses() ? 0 : found) == Long.MIN_VALUE) {
-                touched++;
-            }
-        } finally {
-            epoch.exit(slot);
-        }
-        return count;
+        return keys.size() == 1 ? 1 : OverlappedReads.ofThread().warm(path, epoch, cold, keys, null);
+    }
+
+    /**
+     * Like {@link #warm}, and reads the records that are short and cached. Their entries may have expired, are not
+     * counted in the statistics, and share their arrays with {@code keys}.
+     *
+     * @return an element for each key that this covers, null unless its record was read
+     */
+    public @Nullable Entry[] read(List<byte[]> keys) {
+        @Nullable Entry[] entries = new Entry[Math.min(keys.size(), ReadPath.PREFETCH_BATCH)];
+        int unused = OverlappedReads.ofThread().warm(path, epoch, cold, keys, entries);
+        return entries;
     }
 
     private @Nullable Mapping locate(KeyBytes key, Location at) {
         Fingerprint fingerprint = path.fingerprint(key);
-        return locate(fingerprint.high, fingerprint.low, key, at);
-    }
-
-    private @Nullable Mapping locate(long high, int low, KeyBytes key, Location at) {
         try {
             ReadPath.View view = path.view();
-            return view.find(high, low, key, at) ? view.segmentOf(at).mapping() : null;
+            return view.find(fingerprint.high, fingerprint.low, key, at) ? view.segmentOf(at).mapping() : null;
         } catch (StaveException e) {
             return null;
         }

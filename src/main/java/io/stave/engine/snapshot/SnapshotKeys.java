@@ -1,5 +1,6 @@
 package io.stave.engine.snapshot;
 
+import java.time.Instant;
 import io.stave.CorruptionException;
 import io.stave.Entry;
 import io.stave.engine.common.KeyBytes;
@@ -137,6 +138,14 @@ final class SnapshotKeys implements RangeSource {
     @Override
     public @Nullable Entry entry(CandidateKeys keys, @Nullable Extent ahead) throws IOException {
         return keys.located() == null ? lookUp(keys).entry() : read(keys, snapshot::entry);
+    }
+
+    /** A record that was its key's latest after the snapshot was opened, and is not newer, is the snapshot's. */
+    @Override
+    public boolean accepts(CandidateKeys keys, Entry early) {
+        Instant expiry = early.expiry();
+        SnapshotPoint point = snapshot.point();
+        return early.version() <= point.sequence() && (expiry == null || !point.hasExpired(expiry.toEpochMilli()));
     }
 
     /** Converts the record of the current key, or returns null if the key is absent. */

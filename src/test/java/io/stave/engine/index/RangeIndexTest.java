@@ -1,5 +1,6 @@
 package io.stave.engine.index;
 
+import io.stave.Entry;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -276,6 +277,67 @@ class RangeIndexTest {
         }
         store.merge();
         assertEquals(List.of(100, 110, 120), keys(store, 100, 130));
+    }
+
+    @Test
+    void cursorSeesADeleteAfterTheLastLeafWasEvicted() {
+        index(store, 0, 30);
+        try (Range.Cursor<byte[]> keys = store.range(key(0), key(30)).keys()) {
+            assertEquals(0, Codec.INTEGER.decode(keys.next()));
+            memory.add(memory.limit());
+            while (indexBytes(store) > 0) {
+                memory.evict();
+            }
+            memory.add(-memory.limit());
+            store.delete(key(10));
+            assertEquals(20, Codec.INTEGER.decode(keys.next()));
+        }
+    }
+
+    /** Opens a cursor that has returned the key 0, and has read the next few entries ahead. */
+    private Range.Cursor<Entry> readingAhead(ReadView view) {
+        directory.resident(true);
+        for (int i = 0; i < 200; i++) {
+            assertEquals(3, view.range(key(0), key(30)).first(10).size());
+        }
+        Range.Cursor<Entry> entries = view.range(key(0), key(30)).entries();
+        assertEquals(0, Codec.INTEGER.decode(entries.next().key()));
+        return entries;
+    }
+
+    @Test
+    void entriesThatWereReadAheadAreNotReadAgain() {
+        try (Range.Cursor<Entry> entries = readingAhead(store)) {
+            int accesses = fileAccesses();
+            long hits = store.stats().operations().hits();
+            assertEquals(2, entries.stream().count());
+            assertEquals(accesses, fileAccesses());
+            assertEquals(hits + 2, store.stats().operations().hits());
+        }
+    }
+
+    @Test
+    void cursorSeesWritesAndExpiryAfterItHasReadAhead() {
+        try (Range.Cursor<Entry> entries = readingAhead(store)) {
+            long version = store.put(key(10), VALUE, BRIEF);
+            assertEquals(version, entries.next().version());
+        }
+        try (Range.Cursor<Entry> entries = readingAhead(store)) {
+            clock.advance(10);
+            assertEquals(20, Codec.INTEGER.decode(entries.next().key()));
+        }
+    }
+
+    @Test
+    void snapshotDoesNotReadAheadPastItsVersion() {
+        index(store, 0, 30);
+        long version = store.getEntry(key(10)).version();
+        try (Snapshot snapshot = store.snapshot()) {
+            store.put(key(10), VALUE);
+            try (Range.Cursor<Entry> entries = readingAhead(snapshot)) {
+                assertEquals(version, entries.next().version());
+            }
+        }
     }
 
     @Test
