@@ -133,12 +133,11 @@ public final class MergePolicy {
 
     /**
      * Sets the ratio of dead bytes across all sealed segments at which merging starts, and keeps the store close to it:
-     * this also sets {@link #maxDeadRatio()}. Without this call, the ratio moves between 0.23 and 0.4 with the load.
-     * So any value below 0.4, even 0.23, makes a busy store copy more and throttle its writers earlier.
+     * this also sets {@link #maxDeadRatio()}. Without this call, the ratio moves between 0.23 and 0.4 with the load. So
+     * any value below 0.4, even 0.23, makes a busy store copy more and throttle its writers earlier.
      *
-     * <p>A lower ratio trades write amplification for less space amplification. At 0.23,
-     * space amplification is about 1.45, and 1.6 at worst. Both numbers apply from about 70 MiB of live data, with 1
-     * KiB values, and include hints.
+     * <p>A lower ratio trades write amplification for less space amplification. At 0.23, space amplification is about
+     * 1.45, and 1.6 at worst. Both numbers apply from about 70 MiB of live data, with 1 KiB values, and include hints.
      *
      * <p>Merging a small store does not pay off, so this threshold takes effect only once 16 MiB are dead, or 1/16 of
      * {@link Options#segmentLength()} if that is less.

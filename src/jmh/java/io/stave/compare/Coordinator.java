@@ -1,10 +1,10 @@
 package io.stave.compare;
 
-import io.stave.compare.peer.Peers;
 import io.stave.compare.peer.DurabilityGuarantee;
 import io.stave.compare.peer.LimitPeer;
 import io.stave.compare.peer.Mode;
 import io.stave.compare.peer.Peer;
+import io.stave.compare.peer.Peers;
 import io.stave.compare.peer.WriteMethod;
 import io.stave.compare.result.Fairness;
 import io.stave.compare.result.Measurement;

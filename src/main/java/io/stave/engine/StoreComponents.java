@@ -1,6 +1,5 @@
 package io.stave.engine;
 
-import io.stave.engine.merge.InputDeleter;
 import io.stave.Options;
 import io.stave.Stats;
 import io.stave.StoreHealth;
@@ -40,6 +39,7 @@ import io.stave.engine.log.WriteContext;
 import io.stave.engine.merge.BackgroundMerge;
 import io.stave.engine.merge.CatchUp;
 import io.stave.engine.merge.CompressionPolicy;
+import io.stave.engine.merge.InputDeleter;
 import io.stave.engine.merge.MergeInputs;
 import io.stave.engine.merge.Merger;
 import io.stave.engine.merge.Sweeper;
@@ -252,16 +252,7 @@ public final class StoreComponents {
         InputDeleter deleter = new InputDeleter(writing, reclaimer, snapshots);
         MergeInputs inputs = new MergeInputs(writing, deleter, compression);
         this.merger = new Merger(
-                writing,
-                keydirUpdater,
-                load::await,
-                writeQueue,
-                log,
-                sealer,
-                deleter,
-                inputs,
-                sweeper,
-                controller);
+                writing, keydirUpdater, load::await, writeQueue, log, sealer, deleter, inputs, sweeper, controller);
         this.backgroundMerge = new BackgroundMerge(
                 writing, options, merger, inputs, controller, () -> Math.min(sweep(), compression.recheckNanos()));
         this.catchUp = new CatchUp(writing, load::await, backgroundMerge, sealer, imageSaver);

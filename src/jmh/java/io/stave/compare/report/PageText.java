@@ -1,6 +1,5 @@
 package io.stave.compare.report;
 
-import io.stave.compare.work.SteadyLoad;
 import static io.stave.compare.report.Text.enumerate;
 import static io.stave.compare.report.Text.paragraph;
 
@@ -9,6 +8,7 @@ import io.stave.compare.result.Measurement;
 import io.stave.compare.result.Measurement.Status;
 import io.stave.compare.work.LongRunWorkload;
 import io.stave.compare.work.Results;
+import io.stave.compare.work.SteadyLoad;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;

@@ -1,6 +1,5 @@
 package io.stave.engine.backup;
 
-import io.stave.engine.io.IncrementalSyncFile;
 import io.stave.CheckpointReport;
 import io.stave.CorruptionException;
 import io.stave.StaveException;
@@ -16,6 +15,7 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.FileInUseException;
 import io.stave.engine.io.ForceFailedException;
+import io.stave.engine.io.IncrementalSyncFile;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;

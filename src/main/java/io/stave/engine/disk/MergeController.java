@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Under load, garbage rises until merges keep up, and the more of it there is, the less they copy per byte that they
  * reclaim. Nothing is estimated from earlier rounds, and the number does not jump when a round commits, so the loop
  * does not oscillate. {@link GarbageMarks} defines the marks. A round that passes garbage more than twice as fast as
- * writers create it keeps to the lowest pace if the disk has room, so that the backlog of a burst is not merged at the readers' expense.
+ * writers create it keeps to the lowest pace if the disk has room, so that the backlog of a burst is not merged at the
+ * readers' expense.
  *
  * <p>Above the high mark, or on a nearly full disk, writers may append half of the garbage that the merge passes. They
  * wait only while progress is expected, and for a bounded time, so they cannot hang.

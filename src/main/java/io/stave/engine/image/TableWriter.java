@@ -1,11 +1,11 @@
 package io.stave.engine.image;
 
-import io.stave.engine.io.IncrementalSyncFile;
 import io.stave.engine.format.image.TableFile;
 import io.stave.engine.format.image.TableHeader;
 import io.stave.engine.format.image.TableHeader.SegmentEntry;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.ForceFailedException;
+import io.stave.engine.io.IncrementalSyncFile;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;

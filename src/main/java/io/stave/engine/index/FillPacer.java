@@ -4,9 +4,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Decides when a scan may fill leaves. Fills may take a third of the time that scans spend seeking in segments, and
- * the time that the index saves them. So a range that is scanned once pays little, a hot one is indexed after a few
- * scans, and a large one faster and faster. Thread-safe; a race only shifts a fill.
+ * Decides when a scan may fill leaves. Fills may take a third of the time that scans spend seeking in segments, and the
+ * time that the index saves them. So a range that is scanned once pays little, a hot one is indexed after a few scans,
+ * and a large one faster and faster. Thread-safe; a race only shifts a fill.
  */
 public final class FillPacer {
 

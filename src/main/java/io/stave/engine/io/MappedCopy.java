@@ -54,14 +54,16 @@ public final class MappedCopy {
     }
 
     /**
-     * Loads the first, middle and last byte of several ranges into the CPU cache, so that the misses overlap. A failed page
-     * is left for the read that follows. The caller must consume the result, or the loads are optimized away.
+     * Loads the first, middle and last byte of several ranges into the CPU cache, so that the misses overlap. A failed
+     * page is left for the read that follows. The caller must consume the result, or the loads are optimized away.
      */
     public static int touch(ByteBuffer[] mapped, int[] starts, int[] ends, int count) {
         int sum = 0;
         try {
             for (int i = 0; i < count; i++) {
-                sum += mapped[i].get(starts[i]) + mapped[i].get((starts[i] + ends[i]) >>> 1) + mapped[i].get(ends[i] - 1);
+                sum += mapped[i].get(starts[i])
+                        + mapped[i].get((starts[i] + ends[i]) >>> 1)
+                        + mapped[i].get(ends[i] - 1);
             }
             throwPendingError(count);
         } catch (InternalError e) {

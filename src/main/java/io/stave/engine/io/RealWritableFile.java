@@ -1,10 +1,10 @@
 package io.stave.engine.io;
 
-import java.nio.channels.FileChannel.MapMode;
-import java.nio.MappedByteBuffer;
-import java.io.UncheckedIOException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.MappedByteBuffer;
+import java.nio.channels.FileChannel.MapMode;
 
 /** The {@link WritableFile} implementation for the real file system. */
 final class RealWritableFile implements WritableFile {
@@ -47,7 +47,9 @@ final class RealWritableFile implements WritableFile {
         channel.force(false);
     }
 
-    /** Java has no {@code sync_file_range}, but it syncs part of a file through a mapping, which need not be touched. */
+    /**
+     * Java has no {@code sync_file_range}, but it syncs part of a file through a mapping, which need not be touched.
+     */
     @Override
     public void writeBack(long position, long length) throws IOException {
         Mapping range;

@@ -1,9 +1,9 @@
 package io.stave.engine.log;
 
-import io.stave.engine.io.IncrementalSyncFile;
 import io.stave.StaveException;
 import io.stave.engine.common.ChangeSignal;
 import io.stave.engine.common.Worker;
+import io.stave.engine.io.IncrementalSyncFile;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;

@@ -78,7 +78,10 @@ public final class InputDeleter {
 
     private long deleteNext() {
         long started = clock.nanos();
-        if (started - pauseUntil < 0 && !queue.isEmpty() && queue.size() <= lastRound && !store.space().tight()) {
+        if (started - pauseUntil < 0
+                && !queue.isEmpty()
+                && queue.size() <= lastRound
+                && !store.space().tight()) {
             return pauseUntil - started;
         }
         Segment input = queue.poll();

@@ -12,7 +12,6 @@ import io.stave.engine.merge.MergePicker.Candidate;
 import io.stave.engine.merge.MergePicker.Tombstones;
 import io.stave.engine.segments.ChangeRetention;
 import io.stave.engine.segments.LiveSegments;
-import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.util.ArrayList;

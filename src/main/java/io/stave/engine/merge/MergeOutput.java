@@ -1,12 +1,12 @@
 package io.stave.engine.merge;
 
-import io.stave.engine.io.IncrementalSyncFile;
 import io.stave.engine.disk.MergeSpace.Reservation;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintBatch;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.io.IncrementalSyncFile;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.log.WriteContext;
 import io.stave.engine.segments.SegmentTally;

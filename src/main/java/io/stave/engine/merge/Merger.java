@@ -16,7 +16,6 @@ import io.stave.engine.common.StoreLog;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.MergeController;
 import io.stave.engine.disk.MergeController.Priority;
-import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.NoSpaceException;
@@ -26,9 +25,7 @@ import io.stave.engine.log.Sealer;
 import io.stave.engine.log.WriteContext;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
-import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.Segment;
-import io.stave.engine.snapshot.Snapshots;
 import io.stave.engine.write.KeydirUpdater;
 import io.stave.engine.write.WriteQueue;
 import java.io.IOException;
@@ -405,7 +402,12 @@ public final class Merger {
      * Does everything after the commit. A failure here, such as running out of memory, stops the store: the keydir
      * still points into unlisted inputs, and no later merge would know about the copies.
      */
-    private void finish(MergeJob round, List<Segment> inputs, List<Segment> copies, MergeCounters merged, MergeController.Round pace) {
+    private void finish(
+            MergeJob round,
+            List<Segment> inputs,
+            List<Segment> copies,
+            MergeCounters merged,
+            MergeController.Round pace) {
         try {
             copies.forEach(segments::join);
             round.repoint(copies);

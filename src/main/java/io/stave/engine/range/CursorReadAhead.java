@@ -1,11 +1,11 @@
 package io.stave.engine.range;
 
-import java.util.Arrays;
-import java.io.IOException;
 import io.stave.Entry;
 import io.stave.engine.read.Extent;
 import io.stave.engine.read.ReadAhead;
 import io.stave.engine.read.ReadPath;
+import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,5 @@
 package io.stave.engine.range;
 
-import java.time.Instant;
 import io.stave.CorruptionException;
 import io.stave.Entry;
 import io.stave.StaveException;
@@ -19,6 +18,7 @@ import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import io.stave.internal.Bounds;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;

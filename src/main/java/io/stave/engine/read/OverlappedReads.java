@@ -117,7 +117,10 @@ final class OverlappedReads {
     }
 
     private @Nullable Entry read(byte[] key, @Nullable Segment segment, Location at) {
-        if (segment == null || at.length > MAX_READ_BYTES || (at.flags & Location.BLOB) != 0 || segment.isCompressed()) {
+        if (segment == null
+                || at.length > MAX_READ_BYTES
+                || (at.flags & Location.BLOB) != 0
+                || segment.isCompressed()) {
             return null;
         }
         byte[] value = reader.value(segment, at, null, KeyBytes.of(key));

@@ -3,12 +3,10 @@ package io.stave.engine.read;
 import io.stave.Entry;
 import io.stave.StaveException;
 import io.stave.engine.common.KeyBytes;
-import io.stave.engine.io.MappedCopy;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.ReaderEpoch;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
@@ -20,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * Locates keys that are about to be read, and overlaps the waits for their records: for the disk ({@link #fetch}), or
  * for main memory ({@link #warm}). Thread-safe.
  *
- * <p>Neither affects a result. Each key is looked up again when its turn comes, and the fetched bytes are used only
- * if it still has the same location. Errors, too, are left for that read to report.
+ * <p>Neither affects a result. Each key is looked up again when its turn comes, and the fetched bytes are used only if
+ * it still has the same location. Errors, too, are left for that read to report.
  */
 public final class ReadAhead {
 
@@ -141,7 +139,9 @@ public final class ReadAhead {
         Fingerprint fingerprint = path.fingerprint(key);
         try {
             ReadPath.View view = path.view();
-            return view.find(fingerprint.high, fingerprint.low, key, at) ? view.segmentOf(at).mapping() : null;
+            return view.find(fingerprint.high, fingerprint.low, key, at)
+                    ? view.segmentOf(at).mapping()
+                    : null;
         } catch (StaveException e) {
             return null;
         }

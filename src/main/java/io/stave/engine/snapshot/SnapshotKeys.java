@@ -1,6 +1,5 @@
 package io.stave.engine.snapshot;
 
-import java.time.Instant;
 import io.stave.CorruptionException;
 import io.stave.Entry;
 import io.stave.engine.common.KeyBytes;
@@ -18,6 +17,7 @@ import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;

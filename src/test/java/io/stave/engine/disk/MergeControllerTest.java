@@ -332,7 +332,8 @@ class MergeControllerTest {
         assertEquals(MergeController.MIN_PACE, paceWhileWritersAdd(0.4), 0.01);
         assertEquals(1, paceWhileWritersAdd(0.6), 0.01);
 
-        assertTrue(writersWait());
+        controller.admit(GROUP, false);
+        assertTrue(controller.throttling());
         assertEquals(1, paceWhileWritersAdd(0), 0.01);
         time.now += MergeController.RECENT_NANOS;
         assertEquals(MergeController.MIN_PACE, paceWhileWritersAdd(0), 0.01);

@@ -1,6 +1,5 @@
 package io.stave.engine.index;
 
-import io.stave.Entry;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Batch;
 import io.stave.Codec;
 import io.stave.Durability;
+import io.stave.Entry;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Range;

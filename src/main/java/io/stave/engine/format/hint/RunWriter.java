@@ -1,8 +1,8 @@
 package io.stave.engine.format.hint;
 
-import io.stave.engine.io.IncrementalSyncFile;
 import io.stave.engine.io.ChecksumMask;
 import io.stave.engine.io.FileHeader;
+import io.stave.engine.io.IncrementalSyncFile;
 import io.stave.engine.io.PieceWriter;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
@@ -71,7 +71,8 @@ public final class RunWriter implements Closeable {
         KeyFilter filter = KeyFilter.forKeys(expectedKeys); // before the file, in case memory runs out
         String name = HintFile.temporaryName(segmentId);
         directory.delete(name);
-        return new RunWriter(directory, new IncrementalSyncFile(directory.create(name)), storeId, segmentId, byKeys, filter);
+        return new RunWriter(
+                directory, new IncrementalSyncFile(directory.create(name)), storeId, segmentId, byKeys, filter);
     }
 
     /** The filter of the file, to which the caller must add every key. */

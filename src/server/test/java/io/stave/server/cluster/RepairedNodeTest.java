@@ -102,7 +102,12 @@ class RepairedNodeTest extends TestNodes {
             PeerId before = nodes.get(2).member().self();
             restartWithout(2, store, name);
             assertNotEquals(before, nodes.get(2).member().self());
-            until(() -> nodes.get(2).member().isVoter() && nodes.get(2).member().replica().store().contains(key(name).stored()));
+            until(() -> nodes.get(2).member().isVoter()
+                    && nodes.get(2)
+                            .member()
+                            .replica()
+                            .store()
+                            .contains(key(name).stored()));
         }
     }
 }

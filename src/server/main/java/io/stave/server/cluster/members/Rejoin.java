@@ -1,11 +1,9 @@
 package io.stave.server.cluster.members;
 
-import io.stave.server.cluster.node.ShardDirectories;
-import io.stave.server.cluster.group.RepairedStores;
-import java.util.Optional;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.engine.io.DurableFiles;
 import io.stave.server.cluster.group.FeatureVersions;
+import io.stave.server.cluster.group.RepairedStores;
 import io.stave.server.cluster.machine.Directories;
 import io.stave.server.cluster.members.StateProtocol.Introduction;
 import io.stave.server.cluster.members.StateProtocol.StateRequest;
@@ -13,6 +11,7 @@ import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.node.NodeFile.State;
 import io.stave.server.cluster.node.PeerMemory;
+import io.stave.server.cluster.node.ShardDirectories;
 import io.stave.server.cluster.node.StartHistory;
 import io.stave.server.cluster.wire.CertificateAuthority;
 import io.stave.server.cluster.wire.ControlPlane;
@@ -29,14 +28,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Makes a node that has lost acknowledged Raft state, for example because its directory was restored from an older
- * copy or repaired, rejoin its cluster as a new member at the same address. Its old data is set aside until it has received
+ * Makes a node that has lost acknowledged Raft state, for example because its directory was restored from an older copy
+ * or repaired, rejoin its cluster as a new member at the same address. Its old data is set aside until it has received
  * everything from its peers.
  */
 public final class Rejoin {
@@ -95,7 +95,8 @@ public final class Rejoin {
                         StateRequest request = new StateRequest(
                                 Introduction.of(node), memory.messageFor(other.toString()), FeatureVersions.LATEST);
                         return control.ask(other.getEndpoint(), StateProtocol.STATE, request)
-                                .thenApply(response -> Optional.of(memory.detectLostState(other.toString(), response.memory())))
+                                .thenApply(response ->
+                                        Optional.of(memory.detectLostState(other.toString(), response.memory())))
                                 .exceptionally(failure -> Optional.empty())
                                 .completeOnTimeout(Optional.empty(), TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
                     })

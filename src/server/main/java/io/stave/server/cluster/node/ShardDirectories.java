@@ -1,7 +1,5 @@
 package io.stave.server.cluster.node;
 
-import java.util.stream.Stream;
-import java.util.List;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.engine.io.DesktopFiles;
 import io.stave.engine.io.DurableFiles;
@@ -13,7 +11,9 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Manages the directories of this node's shard replicas. Each is created atomically and records the replica's peer id
@@ -52,7 +52,8 @@ public final class ShardDirectories {
             return List.of();
         }
         try (Stream<Path> found = Files.list(all)) {
-            return found.filter(one -> one.getFileName().toString().matches("\\d+")).toList();
+            return found.filter(one -> one.getFileName().toString().matches("\\d+"))
+                    .toList();
         }
     }
 
