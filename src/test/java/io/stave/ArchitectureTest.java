@@ -95,6 +95,8 @@ class ArchitectureTest {
         layers = layers.whereLayer("cli").mayOnlyAccessLayers("API", "engine", "internal");
         layers = layers.whereLayer("crashtest").mayOnlyAccessLayers("API");
         layers = layers.whereLayer("crashtest").mayNotBeAccessedByAnyLayer();
+        // The recorder runs only in child JVMs, which have the engine on their class path.
+        layers = layers.ignoreDependency(nameMatching("io\\.stave\\.crashtest\\.Recorder"), ENGINE);
         layers.ensureAllClassesAreContainedInArchitecture().check(classes);
 
         forbid(API.and(not(STAVE)), ENGINE);

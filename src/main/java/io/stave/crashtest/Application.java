@@ -54,9 +54,12 @@ record Application(
         return directory.resolve("store");
     }
 
+    Options options() {
+        return configuration.apply(Options.defaults().segmentLength(SEGMENT_LENGTH));
+    }
+
     Stave open(Path directory) {
-        return Stave.open(
-                store(directory), configuration.apply(Options.defaults().segmentLength(SEGMENT_LENGTH)));
+        return Stave.open(store(directory), options());
     }
 
     Jvm start(Path directory, List<String> agent, WorkloadMain.Mode mode, Rule.Phase armed, Trial trial)
@@ -70,6 +73,7 @@ record Application(
         options.add("-XX:CompileThresholdScaling=5");
         options.addAll(jvmOptions);
         CallSite site = trial.site();
+        CrashState killAt = trial.killAt();
         return Jvm.start(
                 directory,
                 classPath(),
@@ -81,7 +85,8 @@ record Application(
                         armed.name(),
                         Long.toString(ProcessHandle.current().pid()),
                         Integer.toString(site == null ? 0 : site.id()),
-                        Integer.toString(site == null ? 0 : trial.hit())));
+                        Integer.toString(site == null ? 0 : trial.hit()),
+                        killAt == null ? "-" : killAt.encode()));
     }
 
     /** The test's classes, whether its launcher put them on the class path, the module path or in a class loader. */

@@ -3,7 +3,10 @@ package io.stave.crashtest;
 import io.stave.crashtest.CallSite.Call;
 import io.stave.crashtest.Faults.Baseline;
 import io.stave.crashtest.WorkloadJournal.Event;
+import io.stave.crashtest.runner.Fault;
 import io.stave.crashtest.runner.Outcome;
+import io.stave.crashtest.runner.Runner;
+import io.stave.Stave;
 import io.stave.crashtest.runner.Report;
 import io.stave.crashtest.runner.Rule;
 import io.stave.crashtest.runner.RuleSet;
@@ -17,6 +20,7 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -28,24 +32,47 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One run of a {@link CrashTest}. A baseline without faults finds the workload's call sites and the rules that it
- * reaches. The trials then run in parallel, as the {@link Schedule} orders them, and their checks in the same order on
+ * reaches, and is recorded for the {@link Replay}. The trials then run in parallel, as the {@link Schedule} orders them, and their checks in the same order on
  * the calling thread.
  */
 record Campaign(Application application, CrashTest.Check check, Faults faults, long seed) {
 
     private static final int MAX_CHILDREN = 8;
 
-    /** Runs all selected faults, or without a selector a sample that ends with the budget or the first failure. */
-    void run(String test, @Nullable String selector, Duration budget) throws IOException, InterruptedException {
+    /** Runs all selected faults, or by default a sample of them that ends with the budget or the first failure. */
+    void run(String test, Selection selection, Duration budget) throws IOException, InterruptedException {
         long start = System.nanoTime();
         application.serialize(); // fails before any file is created
-        Baseline baseline = baseline(selector == null || RuleSet.selectsAll(selector));
-        String names = Objects.requireNonNullElse(selector, "");
-        List<Trial> trials = new ArrayList<>(faults.trials(baseline, names, seed));
-        RuleSet rules = faults.rules(trials);
-        List<Rule> selected = rules.select(names);
-        Report report =
-                Report.ofApplication(test, selected.stream().map(rules::fault).toList(), isRunByMaven(), seed);
+        WorkloadRunner recorded = inject(selection.replays() ? Trial.RECORDED_BASELINE : Trial.BASELINE);
+        Baseline baseline = baseline(recorded);
+        List<Trial> trials;
+        RuleSet rules;
+        List<Rule> selected;
+        Replay.Result replayed = null;
+        try {
+            trials = new ArrayList<>(faults.trials(baseline, Objects.requireNonNullElse(selection.rules(), ""), selection.replaysAll(), seed));
+            rules = faults.rules(trials);
+            selected = selection.select(rules);
+            if (selection.selectsAllRules()) {
+                ClassArchive.create(recorded.directory()); // pays off only if many faults follow
+            }
+            if (selection.replays()) {
+                // Before the trials, whose children may write to the same files outside the store.
+                replayed = new Replay(this, recorded.directory(), selection, budget).run();
+            }
+        } finally {
+            recorded.deleteFiles();
+        }
+
+        List<Fault> rows = new ArrayList<>(selected.stream().map(rules::fault).toList());
+        if (replayed != null) {
+            rows.add(0, replayed.outcome().fault());
+        }
+        Report report = Report.ofApplication(test, rows, isRunByMaven(), seed);
+        if (replayed != null) {
+            report.add(replayed.outcome());
+            report.note(replayed.coverage());
+        }
         selected.stream()
                 .filter(rule -> !baseline.mayReach(rule))
                 .forEach(rule -> report.add(Outcome.notRun(rules.fault(rule), List.of())));
@@ -53,13 +80,16 @@ record Campaign(Application application, CrashTest.Check check, Faults faults, l
 
         Schedule schedule = new Schedule(trials);
         inject(schedule, report, () -> {
-            if (selector != null) {
+            if (selection.isExplicit()) {
                 return schedule.next(true);
             }
             boolean withinBudget = Duration.ofNanos(System.nanoTime() - start).compareTo(budget) < 0;
             return report.failures().isEmpty() ? schedule.next(withinBudget) : null;
         });
+        conclude(report, start);
+    }
 
+    private static void conclude(Report report, long start) {
         System.out.println(report.render(Duration.ofNanos(System.nanoTime() - start)));
         List<Outcome> failures = report.failures();
         if (!failures.isEmpty()) {
@@ -75,9 +105,20 @@ record Campaign(Application application, CrashTest.Check check, Faults faults, l
         return System.getProperty("surefire.test.class.path") != null;
     }
 
-    /** Runs the workload without faults. An archive of its classes pays off only if many faults follow. */
-    private Baseline baseline(boolean manyFaults) throws IOException, InterruptedException {
-        WorkloadRunner runner = inject(Trial.BASELINE);
+    /** Runs the check, and describes its failure. */
+    Optional<String> check(Stave store, List<String> done) throws InterruptedException {
+        try {
+            check.run(store, done);
+            return Optional.empty();
+        } catch (InterruptedException e) {
+            throw e;
+        } catch (Exception | AssertionError e) {
+            return Optional.of("the check failed: " + Runner.stackTrace(e));
+        }
+    }
+
+    /** Checks and evaluates the run without faults. */
+    private Baseline baseline(WorkloadRunner runner) throws IOException, InterruptedException {
         Outcome outcome = runner.outcome();
         if (!outcome.passed()) {
             throw new AssertionError("FAILED without any fault\n"
@@ -88,11 +129,8 @@ record Campaign(Application application, CrashTest.Check check, Faults faults, l
         writes.forEach(frames -> calls.add(new CallSite(Call.WRITE, frames)));
         runner.events(Event.REPORTED).forEach(frames -> calls.add(new CallSite(Call.DONE, frames)));
         List<String> output = Files.readAllLines(runner.directory().resolve("child.log"));
-        if (manyFaults) {
-            ClassArchive.create(runner.directory());
-        }
-        runner.deleteFiles();
         if (writes.isEmpty()) {
+            runner.deleteFiles();
             throw new AssertionError("the workload wrote nothing, so the run proves nothing");
         }
         return new Baseline(
@@ -127,7 +165,8 @@ record Campaign(Application application, CrashTest.Check check, Faults faults, l
         }
     }
 
-    private WorkloadRunner inject(Trial trial) throws IOException, InterruptedException {
+    /** Runs a child to its end. */
+    WorkloadRunner inject(Trial trial) throws IOException, InterruptedException {
         List<String> archive = ClassArchive.options();
         WorkloadRunner runner = inject(trial, archive);
         if (archive.isEmpty() || !runner.exitedEarly()) {
@@ -140,7 +179,7 @@ record Campaign(Application application, CrashTest.Check check, Faults faults, l
 
     private WorkloadRunner inject(Trial trial, List<String> archive) throws IOException, InterruptedException {
         Scratch scratch = Scratch.create("crash-test");
-        boolean listsClasses = archive.isEmpty() && trial.equals(Trial.BASELINE);
+        boolean listsClasses = archive.isEmpty() && trial.isBaseline();
         WorkloadRunner runner = new WorkloadRunner(
                 this, trial, scratch, listsClasses ? List.of(ClassArchive.listOption(scratch.path())) : archive);
         runner.inject();
@@ -151,6 +190,11 @@ record Campaign(Application application, CrashTest.Check check, Faults faults, l
             throws IOException, InterruptedException {
         Outcome outcome = runner.outcome();
         report.add(outcome);
+        CallSite site = runner.trial().site();
+        if (site != null && site.isFromAnyCaller() && outcome.injected()) {
+            report.note("'" + outcome.fault().name() + "' MISSED its call site, and struck " + site.line()
+                    + " from another caller");
+        }
         schedule.finished(runner.trial(), outcome.injected() || !outcome.passed());
         if (outcome.passed() || report.failures().size() > Report.MAX_APPLICATION_FAILURES) {
             runner.deleteFiles();

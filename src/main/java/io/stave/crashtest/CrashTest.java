@@ -25,10 +25,13 @@ import org.jspecify.annotations.Nullable;
  * }).verify((store, done) -> assertTrue(new Shop(store).orders().containsAll(done)));
  * }</pre>
  *
- * <p>For each fault, the workload runs on a new store in a child JVM under Byteman; then the store is reopened and
- * checked. Each line that writes is tried with a kill after the write, a kill while the write is held back, and an I/O
- * failure. Further kills and I/O failures strike inside the store. A kill does not lose the page cache, so writes that
- * were not fsynced survive it; {@link #powerCuts} tests those.
+ * <p>The workload first runs once in a child JVM and is recorded. The check then runs on the store as a kill after each
+ * of its writes would have left it; see {@link #replay}.
+ *
+ * <p>Then, for each fault, the workload runs on a new store in a child JVM under Byteman, and the store is reopened and
+ * checked. Each call site that writes is tried with a kill after the write, a kill while the write is held back, and an
+ * I/O failure. Further kills and I/O failures strike inside the store. A kill does not lose the page cache, so writes
+ * that were not fsynced survive it; {@link #powerCuts} tests those.
  *
  * <p>Call {@link #verify} from a JUnit test. Instances are not thread-safe.
  *
@@ -68,7 +71,8 @@ public final class CrashTest {
     private final List<String> jvmOptions = new ArrayList<>();
     private Configuration configuration = options -> options;
     private Duration timeout = Duration.ofSeconds(30);
-    private Duration budget = Duration.ofSeconds(50);
+    private Duration budget = Duration.ofSeconds(25);
+    private boolean replay = true;
     private boolean powerCuts;
     private @Nullable String selector;
     private @Nullable Long seed;
@@ -113,7 +117,7 @@ public final class CrashTest {
     }
 
     /**
-     * Sets the time after which no kind of fault is repeated; the default is 50 seconds. Every kind that the workload
+     * Sets the time after which no kind of fault is repeated; the default is 25 seconds. The {@linkplain #replay replay} runs, and every kind that the workload
      * reaches is tried once, however long that takes, so zero gives the smallest run that can pass. The run ends at the
      * first failure. If faults are {@linkplain #only selected}, they all run instead.
      *
@@ -128,13 +132,28 @@ public final class CrashTest {
     }
 
     /**
-     * Also simulates a power cut at each line that reports an operation as done: the child is killed, and its log loses
-     * everything that was not fsynced. Use it if reported operations must survive the loss of the machine.
+     * Also simulates a power cut whenever an operation is reported as done: the log loses
+     * everything that the application has not had fsynced. Use it if reported operations must survive the loss of the machine.
      *
      * @since 0.6
      */
     public CrashTest powerCuts() {
         this.powerCuts = true;
+        return this;
+    }
+
+    /**
+     * Sets whether the check runs on every crash state of one recorded run; the default is true. More than 5,000 states
+     * are sampled for four times the {@linkplain #budget budget}.
+     *
+     * <p>A replay does not restore files outside the store, so a state that fails is tried again with a real kill. The
+     * failure is dismissed only if that kill reaches the same keys, values and reported operations, and passes. Turn the
+     * replay off if the check reads such files and the workload differs from run to run.
+     *
+     * @since 0.7
+     */
+    public CrashTest replay(boolean replay) {
+        this.replay = replay;
         return this;
     }
 
@@ -151,7 +170,7 @@ public final class CrashTest {
 
     /**
      * Selects faults by name, name fragment or script, separated by commas: {@code "after write,fail.btm"}. The system
-     * property {@code byteman} overrides this. The empty string selects all.
+     * property {@code byteman} overrides this. The empty string selects all, and {@code "replay"} the {@linkplain #replay replay}.
      */
     public CrashTest only(String faults) {
         this.selector = Objects.requireNonNull(faults, "faults");
@@ -159,10 +178,10 @@ public final class CrashTest {
     }
 
     /**
-     * Runs the workload and the check without a fault, then under each fault, and prints a table of the results. Stores
+     * Runs the workload and the check without a fault, in each crash state and under each fault, and prints a table of the results. Stores
      * that fail are kept under {@code target/crash}, or the system property {@code stave.crash.dir}.
      *
-     * @throws AssertionError if the check fails, the workload hangs, throws or writes nothing, no fault fires, or
+     * @throws AssertionError if the check fails, the workload hangs, throws or writes nothing, no fault fires, a call site is never reached again, or
      *     Byteman cannot transform the JDK
      * @throws IllegalArgumentException if the workload is not serializable, a rule is invalid, or a selector matches
      *     nothing
@@ -175,7 +194,7 @@ public final class CrashTest {
         long chosenSeed = Long.getLong("stave.crash.seed", seed == null ? System.nanoTime() : seed);
         try {
             new Campaign(application, check, Faults.load(scripts, application.classPath(), powerCuts), chosenSeed)
-                    .run(testName(), System.getProperty("byteman", selector), budget);
+                    .run(testName(), Selection.of(System.getProperty("byteman", selector), replay), budget);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {

@@ -25,11 +25,12 @@ import java.util.stream.Stream;
  * The rules of a crash test, and the trials that they yield for a workload.
  *
  * @param tracing the rules that follow the workload
+ * @param recording the rules of the {@link Recorder}
  * @param templates the rules of the faults that are aimed at call sites
  * @param builtIn the kills and I/O failures of Stave's own suite
  * @param custom the application's rules
  */
-record Faults(List<Rule> tracing, Map<SiteFault, Rule> templates, List<Rule> builtIn, List<Rule> custom) {
+record Faults(List<Rule> tracing, List<Rule> recording, Map<SiteFault, Rule> templates, List<Rule> builtIn, List<Rule> custom) {
 
     /** The application cannot react to a kill, so all kills inside the store are one kind of fault. */
     private static final String KILL_INSIDE_STORE = "kill inside the store";
@@ -68,7 +69,7 @@ record Faults(List<Rule> tracing, Map<SiteFault, Rule> templates, List<Rule> bui
             }
         }
         List<Rule> builtIn = resources("/io/stave/crash/kill.btm", "/io/stave/crash/fail.btm");
-        return new Faults(resources("trace.btm"), templates, builtIn, custom);
+        return new Faults(resources("trace.btm"), resources("record.btm"), templates, builtIn, custom);
     }
 
     private static List<Rule> resources(String... names) throws IOException {
@@ -79,6 +80,10 @@ record Faults(List<Rule> tracing, Map<SiteFault, Rule> templates, List<Rule> bui
             }
         }
         return rules;
+    }
+
+    boolean cutsPower() {
+        return templates.containsKey(SiteFault.POWER_CUT);
     }
 
     /** The rules whose hits the baseline counts, so that no JVM is started for one that cannot fire. */
@@ -96,24 +101,28 @@ record Faults(List<Rule> tracing, Map<SiteFault, Rule> templates, List<Rule> bui
                         || trial.fault().is(Rule.Kind.FAILURE))
                 .filter(rule -> !rule.name().startsWith("trace fsync:") || trial.cutsPower())
                 .map(Rule::textUnreported);
-        Stream<String> counters = trial.equals(Trial.BASELINE)
+        Stream<String> recorders =
+                trial.killAt() == null ? Stream.of() : recording.stream().map(Rule::textUnreported);
+        Stream<String> counters = trial.isBaseline()
                 ? counted().stream().map(rule -> rule.textCounting(MAX_COUNTED_HITS))
                 : Stream.of();
-        return Stream.concat(tracers, counters).collect(Collectors.joining());
+        return Stream.of(tracers, recorders, counters).flatMap(rules -> rules).collect(Collectors.joining());
     }
 
     /**
      * Returns all trials, those that are easiest to diagnose first.
      *
      * @param selector may name further calls to aim at
+     * @param replayed whether all crash states are replayed, so that real kills need to try each call site only once
      */
-    List<Trial> trials(Baseline baseline, String selector, long seed) {
+    List<Trial> trials(Baseline baseline, String selector, boolean replayed, long seed) {
         List<Trial> trials = new ArrayList<>();
         templates.forEach((fault, template) -> {
             List<CallSite> calls = baseline.calls().stream()
                     .filter(site -> site.call() == fault.call)
                     .toList();
-            sample(fault, calls, selector, seed).forEach(number -> trials.add(aimed(fault, template, calls, number)));
+            int size = replayed && fault.isReplayed() ? 0 : fault.sample;
+            sample(fault, calls, size, selector, seed).forEach(number -> trials.add(aimed(fault, template, calls, number)));
         });
         RuleSet rules =
                 new RuleSet(Stream.concat(custom.stream(), builtIn.stream()).toList());
@@ -143,7 +152,7 @@ record Faults(List<Rule> tracing, Map<SiteFault, Rule> templates, List<Rule> bui
     }
 
     /** Returns the numbers of the calls to aim at: one from each site, more up to the sample size, and those named. */
-    private static List<Integer> sample(SiteFault fault, List<CallSite> calls, String selector, long seed) {
+    private static List<Integer> sample(SiteFault fault, List<CallSite> calls, int size, String selector, long seed) {
         List<Integer> shuffled =
                 new ArrayList<>(IntStream.rangeClosed(1, calls.size()).boxed().toList());
         Collections.shuffle(shuffled, new Random(seed));
@@ -151,7 +160,7 @@ record Faults(List<Rule> tracing, Map<SiteFault, Rule> templates, List<Rule> bui
         shuffled.forEach(number -> onePerSite.putIfAbsent(calls.get(number - 1), number));
         Stream<Integer> sample = Stream.concat(onePerSite.values().stream(), shuffled.stream())
                 .distinct()
-                .limit(Math.max(fault.sample, onePerSite.size()));
+                .limit(Math.max(size, onePerSite.size()));
         Stream<Integer> named = fault.names()
                 .matcher(selector)
                 .results()

@@ -38,16 +38,20 @@ final class Schedule {
         return required.isEmpty() && withinBudget ? optional.poll() : required.poll();
     }
 
-    /** Records a trial's end. If its kind is still untried, requires the same fault earlier, or else the next one. */
+    /**
+     * Records a trial's end. If its kind is still untried, requires the same fault with an easier aim, or else the next
+     * one. A fault that is aimed at a call site is always retried, because the baseline has shown that it can fire.
+     */
     void finished(Trial trial, boolean fired) {
         if (fired) {
             covered.add(trial.kind());
         }
-        if (covered.contains(trial.kind())) {
+        if (fired || (covered.contains(trial.kind()) && trial.site() == null)) {
             return;
         }
-        if (trial.hit() > 1) {
-            required.add(trial.onFirstHit());
+        Trial retry = trial.retry();
+        if (retry != null) {
+            required.add(retry);
             return;
         }
         optional.stream()

@@ -21,7 +21,7 @@ enum SiteFault {
 
     final Call call;
 
-    /** The number of calls to aim at, unless the workload has more call sites than that. */
+    /** The number of calls to aim at, unless the workload has more call sites than that or a replay covers them. */
     final int sample;
 
     final String blame;
@@ -38,6 +38,11 @@ enum SiteFault {
                 .filter(each -> trial.site() != null
                         && each.names().matcher(trial.fault().name()).matches())
                 .findFirst();
+    }
+
+    /** Whether a {@link Replay} checks what this fault leaves at every call. */
+    boolean isReplayed() {
+        return this == KILL_AFTER_WRITE || this == POWER_CUT;
     }
 
     String faultName(int number) {

@@ -7,12 +7,16 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * What a child JVM has done so far. Each event is one line, handed to the operating system before the thread continues,
- * so it survives a kill.
+ * so it survives a kill. A call site can take kilobytes, so only its first event spells it out, and later ones have the
+ * number of that line.
  */
 final class WorkloadJournal {
 
@@ -48,38 +52,58 @@ final class WorkloadJournal {
 
     private final AtomicLong events = new AtomicLong();
 
-    private WorkloadJournal(FileOutputStream out) {
+    // Guarded by this.
+    private final Map<String, Long> firstLines = new HashMap<>();
+
+    private WorkloadJournal(FileOutputStream out, long lines) {
         this.out = out;
+        events.set(lines);
     }
 
     static WorkloadJournal append(Path directory) throws IOException {
-        return new WorkloadJournal(new FileOutputStream(directory.resolve(FILE).toFile(), true));
+        return new WorkloadJournal(
+                new FileOutputStream(directory.resolve(FILE).toFile(), true), lines(directory).size());
     }
 
     synchronized void add(Event event, String text) {
-        events.incrementAndGet();
-        String escaped = text.replace("\\", "\\\\").replace("\n", "\\n").replace("\r", "\\r");
+        long line = events.getAndIncrement();
+        Long first = text.startsWith("\n\tat ") ? firstLines.putIfAbsent(text, line) : null;
+        String body = first != null
+                ? "=" + first
+                : " " + text.replace("\\", "\\\\").replace("\n", "\\n").replace("\r", "\\r");
         try {
-            out.write((event.name() + ' ' + escaped + '\n').getBytes(UTF_8));
+            out.write((event.name() + body + '\n').getBytes(UTF_8));
         } catch (IOException e) {
             throw new UncheckedIOException("cannot write the crash test's journal", e);
         }
     }
 
-    /** The number of events that this JVM has added. */
+    /** The number of events so far. */
     long events() {
         return events.get();
     }
 
-    /** Returns the texts of one kind of event, in order. An unterminated last line is ignored. */
+    /** Returns the texts of one kind of event, in order. */
     static List<String> read(Path directory, Event event) throws IOException {
+        List<String> texts = new ArrayList<>();
+        List<String> found = new ArrayList<>();
+        for (String line : lines(directory)) {
+            int space = line.indexOf(' ');
+            int end = space >= 0 ? space : line.indexOf('=');
+            String body = line.substring(end + 1);
+            String text = space >= 0 ? body.translateEscapes() : texts.get(Integer.parseInt(body));
+            texts.add(text);
+            if (line.substring(0, end).equals(event.name())) {
+                found.add(text);
+            }
+        }
+        return found;
+    }
+
+    /** Ignores an unterminated last line. */
+    private static List<String> lines(Path directory) throws IOException {
         Path file = directory.resolve(FILE);
         String text = Files.exists(file) ? new String(Files.readAllBytes(file), UTF_8) : "";
-        String tag = event.name() + ' ';
-        return text.substring(0, text.lastIndexOf('\n') + 1)
-                .lines()
-                .filter(line -> line.startsWith(tag))
-                .map(line -> line.substring(tag.length()).translateEscapes())
-                .toList();
+        return text.substring(0, text.lastIndexOf('\n') + 1).lines().toList();
     }
 }

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The child JVM of a {@link CrashTest}. It halts when the workload ends, the timeout expires or the parent dies. */
 final class WorkloadMain {
@@ -48,8 +49,9 @@ final class WorkloadMain {
     }
 
     /**
-     * Arguments: the directory, the {@link Mode}, the phase in which to arm the rules, the parent's process id, and the
-     * id of the targeted {@link CallSite} with the hit on it, which is 0 if there is no target.
+     * Arguments: the directory, the {@link Mode}, the phase in which to arm the rules, the parent's process id, the id
+     * of the targeted {@link CallSite} with the hit on it, which is 0 if there is no target, and the {@link CrashState}
+     * up to which the run is recorded, or "-".
      */
     public static void main(String[] arguments) throws IOException, ClassNotFoundException {
         Path directory = Path.of(arguments[0]);
@@ -63,14 +65,20 @@ final class WorkloadMain {
         try {
             WriteTracer.Target target =
                     new WriteTracer.Target(Integer.parseInt(arguments[4]), Integer.parseInt(arguments[5]));
-            child.run(directory, Mode.valueOf(arguments[1]), Rule.Phase.valueOf(arguments[2]), target);
+            Recorder recorder = arguments[6].equals("-")
+                    ? null
+                    : Recorder.install(directory, child.journal, CrashState.decode(arguments[6]));
+            child.run(directory, Mode.valueOf(arguments[1]), Rule.Phase.valueOf(arguments[2]), target, recorder);
+            if (recorder != null) {
+                recorder.save();
+            }
         } catch (Throwable e) {
             child.threw(e);
         }
         child.halt(Event.FINISHED, "");
     }
 
-    private void run(Path directory, Mode mode, Rule.Phase armed, WriteTracer.Target target) throws Exception {
+    private void run(Path directory, Mode mode, Rule.Phase armed, WriteTracer.Target target, @Nullable Recorder recorder) throws Exception {
         arm(armed == Rule.Phase.CREATE || armed == Rule.Phase.RECOVERY);
         try (Stave store = application.open(directory)) {
             opened = true;
@@ -80,7 +88,13 @@ final class WorkloadMain {
             // A merge waits for earlier writes and fsyncs them, which would hide what a targeted fault looks for.
             WriteTracer tracer = WriteTracer.install(store, journal, target, mode == Mode.RUN && target.hit() == 0);
             arm(armed == Rule.Phase.WORKLOAD);
-            application.workload().run(store, tracer::done);
+            application.workload().run(store, operation -> {
+                CallSite site = CallSite.current(CallSite.Call.DONE);
+                tracer.done(site, operation);
+                if (recorder != null) {
+                    recorder.done(site, operation);
+                }
+            });
             if (mode == Mode.ABANDON) {
                 halt(Event.FINISHED, "");
             }

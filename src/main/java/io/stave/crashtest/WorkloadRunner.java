@@ -105,6 +105,11 @@ final class WorkloadRunner extends Runner {
         }
     }
 
+    /** Whether the child ran as intended, so that its store can be checked. */
+    boolean ranAsIntended() {
+        return problems.isEmpty();
+    }
+
     /** The companions of the built-in rules fail calls inside the JDK. Windows does its I/O in other classes. */
     private boolean needsJdkRules() {
         return !fault.companions().isEmpty()
@@ -127,19 +132,19 @@ final class WorkloadRunner extends Runner {
 
     @Override
     protected void verify() throws IOException, InterruptedException {
+        CallSite site = trial.site();
+        if (problems.isEmpty() && site != null && fired.isEmpty() && trial.retry() == null) {
+            problems.add("the fault was never injected, because no further run reached the call" + site.frames()
+                    + "\nmake the workload take the same path in every run, or select other faults with only(...)");
+            return;
+        }
         if (problems.isEmpty()) {
             if (trial.cutsPower() && !fired.isEmpty()) {
                 PowerCut.discardUnsynced(Application.store(scratch.path()), events(Event.SYNCED));
             }
             List<String> done = events(Event.DONE);
             try (Stave store = campaign.application().open(scratch.path())) {
-                try {
-                    campaign.check().run(store, done);
-                } catch (InterruptedException e) {
-                    throw e;
-                } catch (Exception | AssertionError e) {
-                    problems.add("the check failed: " + stackTrace(e));
-                }
+                campaign.check(store, done).ifPresent(problems::add);
             }
         }
         if (!problems.isEmpty()) {

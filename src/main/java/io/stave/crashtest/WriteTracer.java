@@ -65,8 +65,7 @@ final class WriteTracer {
     }
 
     /** Receives the operations that the workload reports. */
-    void done(String operation) {
-        CallSite site = CallSite.current(Call.DONE);
+    void done(CallSite site, String operation) {
         journal.add(Event.DONE, operation);
         journal.add(Event.REPORTED, site.frames());
         if (isTarget(site)) {
@@ -177,7 +176,8 @@ final class WriteTracer {
     }
 
     private synchronized boolean isTarget(CallSite site) {
-        return site.id() == target.site && ++targetHits == target.hit;
+        boolean matches = site.id() == target.site || site.fromAnyCaller().id() == target.site;
+        return matches && ++targetHits == target.hit;
     }
 
     /** The injection point of the faults that follow the target. */

@@ -30,7 +30,7 @@ class FaultsTest {
     }
 
     private List<Trial> trials(List<CallSite> calls, String selector, long seed) {
-        return faults.trials(new Faults.Baseline(calls, Map.of()), selector, seed);
+        return faults.trials(new Faults.Baseline(calls, Map.of()), selector, false, seed);
     }
 
     private static List<String> names(List<Trial> trials, String fragment) {
@@ -100,10 +100,23 @@ class FaultsTest {
     }
 
     @Test
+    void replayLeavesOneKillAndOnePowerCutPerCallSite() {
+        List<CallSite> calls = new ArrayList<>(Collections.nCopies(100, LOOP));
+        calls.add(RARE);
+        calls.addAll(Collections.nCopies(100, DONE));
+
+        List<Trial> trials = faults.trials(new Faults.Baseline(calls, Map.of()), "", true, 1);
+
+        assertEquals(2, names(trials, "after write").size());
+        assertEquals(1, names(trials, "power cut").size());
+        assertEquals(SiteFault.HELD_WRITE.sample, names(trials, "held back").size());
+    }
+
+    @Test
     void powerCutsAreOptional() throws Exception {
         Faults.Baseline baseline = new Faults.Baseline(List.of(LOOP, DONE), Map.of());
 
-        assertEquals(List.of(), names(Faults.load(List.of(), "", false).trials(baseline, "", 1), "power cut"));
+        assertEquals(List.of(), names(Faults.load(List.of(), "", false).trials(baseline, "", false, 1), "power cut"));
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.stave.crashtest.runner.Fault;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
@@ -48,6 +49,26 @@ class ScheduleTest {
     void kindIsTriedUntilAFaultFiresOrNoneIsLeft() {
         assertEquals("a1 b1 c1 a1 c2 a2", run(0, trial -> trial.fault().name().endsWith("2")));
         assertEquals("a1 b1 c1 a1 c2 a2 a3", run(0, trial -> false));
+    }
+
+    @Test
+    void missedCallSiteIsRetriedOnItsFirstHitAndThenFromAnyCaller() {
+        CallSite site = new CallSite(CallSite.Call.WRITE, "\n\tat Dao.put(Dao.java:1)\n\tat Shop.buy(Shop.java:2)");
+        Fault fault = new Fault("a", List.of(), List.of());
+        Schedule schedule = new Schedule(List.of(new Trial(fault, "a", site, 1), new Trial(fault, "a", site, 7)));
+        schedule.finished(Objects.requireNonNull(schedule.next(true)), true);
+
+        List<Trial> missed = new ArrayList<>();
+        for (Trial trial; (trial = schedule.next(true)) != null; schedule.finished(trial, false)) {
+            missed.add(trial);
+        }
+
+        assertEquals(
+                List.of(
+                        new Trial(fault, "a", site, 7),
+                        new Trial(fault, "a", site, 1),
+                        new Trial(fault, "a", site.fromAnyCaller(), 1)),
+                missed);
     }
 
     @Test

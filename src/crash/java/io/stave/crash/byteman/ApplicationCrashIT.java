@@ -12,6 +12,7 @@ import io.stave.StaveException;
 import io.stave.TypedStave;
 import io.stave.crashtest.CrashTest;
 import java.io.ByteArrayOutputStream;
+import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -32,37 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@link CrashTest} as an application uses it. */
 @Tag("long")
-class ApplicationCrashIT {
-
-    private static final String DIRECTORY = "stave.crash.dir";
-    private static final CrashTest.Check ANYTHING = (store, done) -> {};
-
-    private final PrintStream out = System.out;
-    private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
-    private final String defaultDirectory = System.getProperty(DIRECTORY, "target/crash");
-    private final Set<ProcessHandle> otherChildren =
-            ProcessHandle.current().children().collect(Collectors.toSet());
-
-    @TempDir
-    Path directory;
-
-    @BeforeEach
-    void redirect() {
-        System.setProperty(DIRECTORY, directory.toString());
-        System.setOut(new PrintStream(printed, true, UTF_8));
-    }
-
-    @AfterEach
-    void noChildIsLeft() {
-        System.setProperty(DIRECTORY, defaultDirectory);
-        System.setOut(out);
-        out.print(printed.toString(UTF_8));
-        assertTrue(ProcessHandle.current().children().allMatch(otherChildren::contains));
-    }
-
-    private static TypedStave<String, String> strings(Stave store) {
-        return store.typed(Codec.STRING, Codec.STRING);
-    }
+class ApplicationCrashIT extends KitFixture {
 
     static void pair(Stave store, Consumer<String> done) {
         strings(store).put("a", "1");
@@ -71,14 +42,6 @@ class ApplicationCrashIT {
 
     private static void bothOrNeither(Stave store, List<String> done) {
         assertEquals(strings(store).get("a"), strings(store).get("b"));
-    }
-
-    private static String failure(CrashTest test, CrashTest.Check check) {
-        return assertThrows(AssertionError.class, () -> test.verify(check)).getMessage();
-    }
-
-    private static void assertFinds(String regex, Object text) {
-        assertTrue(Pattern.compile(regex).matcher(text.toString()).find(), text::toString);
     }
 
     @Test
@@ -120,9 +83,7 @@ class ApplicationCrashIT {
             assertFinds("(?m)^" + kind + ".* yes .* ok$", printed);
         }
         assertFinds("snapshot: captured .* NO .* not reached", printed);
-        try (Stream<Path> files = Files.list(directory)) {
-            assertEquals(List.of(), files.toList());
-        }
+        assertNothingIsLeft();
     }
 
     @Test
@@ -190,6 +151,42 @@ class ApplicationCrashIT {
         assertFinds(
                 "no fault fired", failure(CrashTest.of(ApplicationCrashIT::pair).only("snapshot:"), ANYTHING));
         assertFinds("wrote nothing", failure(CrashTest.of((store, done) -> store.sync()), ANYTHING));
+    }
+
+    /** Returns true in the first run only. */
+    private static boolean isBaseline(String marker) throws IOException {
+        return new File(marker).createNewFile();
+    }
+
+    @Test
+    void callSiteThatNoFurtherRunReachesFailsTheTest() {
+        String marker = directory.resolve("marker").toString();
+        CrashTest test = CrashTest.of((store, done) -> {
+            strings(store).put("always", "1");
+            if (isBaseline(marker)) {
+                strings(store).put("once", "1");
+            }
+        });
+
+        assertFinds(
+                "FAILED after write 2\\s+the fault was never injected.*\\s+at .*callSiteThatNo",
+                failure(test.only("after write"), ANYTHING));
+    }
+
+    @Test
+    void callSiteThatIsReachedFromAnotherCallerIsReported() {
+        String marker = directory.resolve("marker").toString();
+        CrashTest.of((store, done) -> {
+                    if (isBaseline(marker)) {
+                        putIgnoringFailure(store, "first");
+                    } else {
+                        putIgnoringFailure(store, "later");
+                    }
+                })
+                .only("after write")
+                .verify(ANYTHING);
+
+        assertFinds("^Crash test: .*'after write 1' MISSED its call site", printed);
     }
 
     @Test

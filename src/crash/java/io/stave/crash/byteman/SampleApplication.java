@@ -5,12 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
+import io.stave.Codec;
 import io.stave.Durability;
 import io.stave.Stave;
 import io.stave.StaveException;
+import io.stave.TypedStave;
 import io.stave.WriteOptions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -115,6 +118,75 @@ enum SampleApplication {
                 store.sync();
             }
             done.accept(id(4));
+        }
+    },
+
+    /** A transfer takes two writes. It is one of 301 operations, which all write through the same layers. */
+    LAYERED_TRANSFER {
+        @Override
+        void run(Stave store, Consumer<String> done, boolean buggy) {
+            for (int i = 0; i < 300; i++) {
+                book(store, Map.of("account " + i % 10, 100L));
+                if (i == 170 && buggy) {
+                    book(store, Map.of("account 1", -30L));
+                    book(store, Map.of("account 2", 30L));
+                } else if (i == 170) {
+                    book(store, Map.of("account 1", -30L, "account 2", 30L));
+                }
+            }
+        }
+
+        private void book(Stave store, Map<String, Long> amounts) {
+            Layers.call(
+                    5,
+                    () -> store.runInTransaction(tx -> amounts.forEach(
+                            (account, amount) -> tx.on(accounts(store)).increment(account, amount))));
+        }
+
+        private TypedStave<String, Long> accounts(Stave store) {
+            return store.space(name()).typed(Codec.STRING, Codec.LONG);
+        }
+
+        @Override
+        void check(Stave store) {
+            long total = accounts(store).asMap().values().stream()
+                    .mapToLong(Long::longValue)
+                    .sum();
+            assertEquals(0, total % 100, "money has vanished");
+        }
+    },
+
+    /** A loop skips the sync for one of 200 messages, which it reports from the same line as the others. */
+    SKIPPED_SYNC {
+        @Override
+        void run(Stave store, Consumer<String> done, boolean buggy) {
+            for (int i = 0; i < 200; i++) {
+                store.put(key(i), VALUE, WriteOptions.defaults().durability(Durability.OS));
+                if (!buggy || i != 137) {
+                    store.sync();
+                }
+                done.accept(id(i));
+            }
+        }
+    },
+
+    /** One of many callers of a proxied repository ignores a failure. Only an injected fault can show that. */
+    FAILURE_BEHIND_PROXY {
+        @Override
+        void run(Stave store, Consumer<String> done, boolean buggy) {
+            Consumer<Runnable> repository = Layers.proxy();
+            Consumer<String> save = name -> repository.accept(() -> Layers.call(5, () -> store.put(key(name), VALUE)));
+            for (int i = 0; i < 30; i++) {
+                save.accept("heartbeat");
+            }
+            try {
+                save.accept("order");
+            } catch (StaveException e) {
+                if (!buggy) {
+                    throw e;
+                }
+            }
+            done.accept(id("order"));
         }
     };
 

@@ -20,21 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * no time budget, so they try only what every default run tries, on any machine and with any seed.
  */
 @Tag("long")
-class TypicalBugsCrashIT {
-
-    private static final String DIRECTORY = "stave.crash.dir";
-
-    private final String defaultDirectory = System.getProperty(DIRECTORY, "target/crash");
-
-    @BeforeEach
-    void redirect(@TempDir Path directory) {
-        System.setProperty(DIRECTORY, directory.toString());
-    }
-
-    @AfterEach
-    void restore() {
-        System.setProperty(DIRECTORY, defaultDirectory);
-    }
+class TypicalBugsCrashIT extends KitFixture {
 
     private static CrashTest smallestRun(CrashTest.Workload workload) {
         return CrashTest.of(workload).budget(Duration.ZERO).seed(1);
@@ -49,16 +35,29 @@ class TypicalBugsCrashIT {
             WRITE_BEHIND          | write 1 held back   | killed while holding back the write
             MISSING_SYNC          | power cut at done 1 | the power was cut at the call of done
             """)
-    void bugIsFoundAndItsLineIsNamed(SampleApplication application, String fault, String blame) {
+    void injectedFaultFindsTheBugWithoutTheReplay(SampleApplication application, String fault, String blame) {
+        assertFound(buggy(application).replay(false), application, fault, blame);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            LAYERED_TRANSFER     | 2 | replay after write 172       | killed after the write
+            SKIPPED_SYNC         | 3 | replay power cut at done 138 | the power was cut at the call of done
+            FAILURE_BEHIND_PROXY | 4 | write 31 fails               | the write that failed began
+            """)
+    void defaultRunFindsOneBadOperationAmongMany(SampleApplication application, long seed, String fault, String blame) {
+        assertFound(buggy(application).seed(seed), application, fault, blame);
+    }
+
+    private static CrashTest buggy(SampleApplication application) {
         CrashTest test = smallestRun((store, done) -> application.run(store, done, true));
-        if (application == SampleApplication.MISSING_SYNC) {
-            test.powerCuts();
-        }
+        return application.name().endsWith("_SYNC") ? test.powerCuts() : test;
+    }
 
-        String message = assertThrows(AssertionError.class, () -> test.verify(SampleApplication::checkAll))
-                .getMessage();
+    private static void assertFound(CrashTest test, SampleApplication application, String fault, String blame) {
+        String message = failure(test, SampleApplication::checkAll);
 
-        String expected = "(?s)FAILED " + fault + "\\s+the check failed.*" + blame + "\\s+at "
+        String expected = "(?s)FAILED " + fault + "\\s+the check failed.*" + blame + "(\\s+at \\S+)*?\\s+at "
                 + Pattern.quote(application.getClass().getName()) + ".*";
         assertTrue(message.matches(expected), message);
     }

@@ -7,10 +7,19 @@ import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
+import java.util.StringTokenizer;
+import java.util.ArrayList;
+import java.util.jar.Attributes;
+import java.util.jar.JarFile;
+import java.util.jar.Manifest;
+import java.net.URI;
+import java.nio.file.FileVisitOption;
+import java.nio.file.FileVisitResult;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import org.jspecify.annotations.Nullable;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipException;
-import java.util.zip.ZipFile;
 
 /** Finds classes by their name without the package. */
 final class ClassNames {
@@ -22,8 +31,12 @@ final class ClassNames {
     /** Returns the full names of the matching classes on the class path, followed by those of the JDK. */
     static List<String> find(String name, String classPath) throws IOException {
         Set<String> found = new LinkedHashSet<>();
-        for (String entry : new LinkedHashSet<>(List.of(classPath.split(File.pathSeparator)))) {
-            for (String file : files(Path.of(entry))) {
+        Set<Path> entries = new LinkedHashSet<>();
+        for (String entry : classPath.split(File.pathSeparator, -1)) {
+            add(Path.of(entry), entries);
+        }
+        for (Path entry : entries) {
+            for (String file : files(entry)) {
                 if (('/' + file).endsWith('/' + name + SUFFIX) && !file.startsWith("META-INF/")) {
                     found.add(file.substring(0, file.length() - SUFFIX.length()).replace('/', '.'));
                 }
@@ -38,21 +51,60 @@ final class ClassNames {
         return List.copyOf(found);
     }
 
-    /** Lists an entry of the class path. Like the JVM, ignores one that is neither a directory nor a jar. */
-    private static List<String> files(Path entry) throws IOException {
+    /** Adds an entry and those of its manifest. Like the JVM, ignores one that is neither a directory nor a jar. */
+    private static void add(Path entry, Set<Path> entries) throws IOException {
         if (Files.isDirectory(entry)) {
-            try (Stream<Path> tree = Files.walk(entry)) {
-                return tree.map(file -> entry.relativize(file).toString().replace(File.separatorChar, '/'))
-                        .toList();
+            entries.add(entry.toRealPath());
+        } else if (Files.isRegularFile(entry)) {
+            Path real = entry.toRealPath();
+            try (JarFile jar = new JarFile(real.toFile())) {
+                if (entries.add(real)) {
+                    for (Path referenced : classPath(real, jar.getManifest())) {
+                        add(referenced, entries);
+                    }
+                }
+            } catch (ZipException e) {
+                // Not a jar.
             }
         }
-        if (!Files.isRegularFile(entry)) {
-            return List.of();
+    }
+
+    /** The entries of {@code Class-Path} are URLs, relative to the jar. */
+    private static List<Path> classPath(Path jar, @Nullable Manifest manifest) {
+        String urls = manifest == null ? null : manifest.getMainAttributes().getValue(Attributes.Name.CLASS_PATH);
+        List<Path> paths = new ArrayList<>();
+        for (StringTokenizer tokens = new StringTokenizer(urls == null ? "" : urls); tokens.hasMoreTokens(); ) {
+            try {
+                URI uri = jar.toUri().resolve(tokens.nextToken());
+                if ("file".equalsIgnoreCase(uri.getScheme())) {
+                    paths.add(Path.of(uri));
+                }
+            } catch (IllegalArgumentException e) {
+                // Not a valid URL.
+            }
         }
-        try (ZipFile jar = new ZipFile(entry.toFile())) {
-            return jar.stream().map(ZipEntry::getName).toList();
-        } catch (ZipException e) {
-            return List.of();
+        return paths;
+    }
+
+    private static List<String> files(Path entry) throws IOException {
+        if (!Files.isDirectory(entry)) {
+            try (JarFile jar = new JarFile(entry.toFile())) {
+                return jar.stream().map(ZipEntry::getName).toList();
+            }
         }
+        List<String> files = new ArrayList<>();
+        Files.walkFileTree(entry, Set.of(FileVisitOption.FOLLOW_LINKS), Integer.MAX_VALUE, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+                files.add(entry.relativize(file).toString().replace(File.separatorChar, '/'));
+                return FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult visitFileFailed(Path file, IOException e) {
+                return FileVisitResult.CONTINUE; // a cycle of links, or nothing that the JVM could read either
+            }
+        });
+        return files;
     }
 }

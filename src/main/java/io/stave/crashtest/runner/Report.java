@@ -22,6 +22,7 @@ public final class Report {
     private final boolean suite;
     private final long seed;
     private final List<Outcome> outcomes = new ArrayList<>();
+    private final List<String> notes = new ArrayList<>();
 
     private Report(
             String title,
@@ -75,6 +76,11 @@ public final class Report {
         outcomes.add(outcome);
     }
 
+    /** Adds a remark on the run's coverage to the first line. */
+    public void note(String remark) {
+        notes.add(remark);
+    }
+
     /** The rules that no test has loaded. */
     public List<Rule> notRun() {
         return rules.stream().filter(rule -> outcomesOf(rule).isEmpty()).toList();
@@ -103,14 +109,15 @@ public final class Report {
                 : mavenCommand + ' ' + properties;
     }
 
-    /** Says what an application's run has left out. */
+    /** Says what an application's run has covered and left out. */
     private String scope() {
+        List<String> remarks = new ArrayList<>(notes);
         int left = notRun().size();
-        if (suite || left == 0) {
-            return "";
+        if (!suite && left > 0) {
+            String why = failures().isEmpty() ? "every kind of fault was tried; the time budget" : "the first failure";
+            remarks.add(why + " left " + left + " of " + rules.size() + " faults not run; only(\"\") runs all");
         }
-        String why = failures().isEmpty() ? "a SAMPLE with every kind of fault; the time budget" : "the first failure";
-        return " (" + why + " left " + left + " of " + rules.size() + " faults not run; only(\"\") runs all)";
+        return remarks.isEmpty() ? "" : " (" + String.join("; ", remarks) + ")";
     }
 
     public String render(Duration elapsed) {

@@ -38,7 +38,7 @@ class ApplicationReportTest {
     @Test
     void sampleSaysSoInItsFirstLineAndLabelsWhatDidNotRun() {
         assertEquals("""
-                Crash test: ShopTest#orders (a SAMPLE with every kind of fault; the time budget left 1 of 2 faults \
+                Crash test: ShopTest#orders (every kind of fault was tried; the time budget left 1 of 2 faults \
                 not run; only("") runs all)
 
                 RULE   WHERE          FAULT  FIRED  ACKED  LOST  RESULT

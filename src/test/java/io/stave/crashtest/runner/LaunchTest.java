@@ -12,9 +12,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.jar.Attributes;
+import java.util.jar.JarOutputStream;
+import java.util.jar.Manifest;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The command line, the environment and the rules of a child JVM. */
@@ -75,6 +80,41 @@ class LaunchTest {
         assertEquals(
                 List.of("Files", "bank.Files", "java.nio.file.Files", "shop.Files"),
                 ClassNames.find("Files", classPath).stream().sorted().toList());
+    }
+
+    private Path jar(String name, String classPath, String entry) throws IOException {
+        Manifest manifest = new Manifest();
+        manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
+        manifest.getMainAttributes().put(Attributes.Name.CLASS_PATH, classPath);
+        Path jar = directory.resolve(name);
+        Files.createDirectories(jar.getParent());
+        try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(jar), manifest)) {
+            out.putNextEntry(new ZipEntry(entry));
+        }
+        return jar;
+    }
+
+    @Test
+    void classIsFoundOnTheClassPathOfAManifest() throws IOException {
+        Path classes = Files.createDirectories(directory.resolve("my classes/shop"));
+        Files.createFile(classes.resolve("Till.class"));
+        Path launcher = jar("launcher.jar", "missing.jar lib/bank.jar", "Main.class");
+        jar("lib/bank.jar", "../launcher.jar " + classes.getParent().toUri(), "bank/Till.class");
+
+        assertEquals(List.of("bank.Till", "shop.Till"), ClassNames.find("Till", launcher.toString()));
+    }
+
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "symbolic links need a privilege")
+    void classIsFoundInLinkedDirectories() throws IOException {
+        Path shop = Files.createDirectories(directory.resolve("elsewhere"));
+        Files.createFile(shop.resolve("Till.class"));
+        Path classes = Files.createDirectories(directory.resolve("classes"));
+        Files.createSymbolicLink(classes.resolve("shop"), shop);
+        Files.createSymbolicLink(classes.resolve("cycle"), classes);
+        Path link = Files.createSymbolicLink(directory.resolve("link"), classes);
+
+        assertEquals(List.of("shop.Till"), ClassNames.find("Till", link.toString()));
     }
 
     @Test
