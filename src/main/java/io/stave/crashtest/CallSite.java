@@ -10,8 +10,8 @@ import java.util.stream.Stream;
 
 /**
  * A place in the application that writes, or that reports an operation as done: a line together with all its callers,
- * because the innermost frames are often shared helpers. Faults are aimed at the nth call from a site rather than at the
- * nth write, because threads interleave differently in every run.
+ * because the innermost frames are often shared helpers. Faults are aimed at the nth call from a site rather than at
+ * the nth write, because threads interleave differently in every run.
  *
  * @param frames the application's frames, innermost first, each on a new line
  */

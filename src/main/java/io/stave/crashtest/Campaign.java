@@ -1,15 +1,15 @@
 package io.stave.crashtest;
 
+import io.stave.Stave;
 import io.stave.crashtest.CallSite.Call;
 import io.stave.crashtest.Faults.Baseline;
 import io.stave.crashtest.WorkloadJournal.Event;
 import io.stave.crashtest.runner.Fault;
 import io.stave.crashtest.runner.Outcome;
-import io.stave.crashtest.runner.Runner;
-import io.stave.Stave;
 import io.stave.crashtest.runner.Report;
 import io.stave.crashtest.runner.Rule;
 import io.stave.crashtest.runner.RuleSet;
+import io.stave.crashtest.runner.Runner;
 import io.stave.crashtest.runner.Scratch;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One run of a {@link CrashTest}. A baseline without faults finds the workload's call sites and the rules that it
- * reaches, and is recorded for the {@link Replay}. The trials then run in parallel, as the {@link Schedule} orders them, and their checks in the same order on
- * the calling thread.
+ * reaches, and is recorded for the {@link Replay}. The trials then run in parallel, as the {@link Schedule} orders
+ * them, and their checks in the same order on the calling thread.
  */
 record Campaign(Application application, CrashTest.Check check, Faults faults, long seed) {
 
@@ -50,7 +50,8 @@ record Campaign(Application application, CrashTest.Check check, Faults faults, l
         List<Rule> selected;
         Replay.Result replayed = null;
         try {
-            trials = new ArrayList<>(faults.trials(baseline, Objects.requireNonNullElse(selection.rules(), ""), selection.replaysAll(), seed));
+            trials = new ArrayList<>(faults.trials(
+                    baseline, Objects.requireNonNullElse(selection.rules(), ""), selection.replaysAll(), seed));
             rules = faults.rules(trials);
             selected = selection.select(rules);
             if (selection.selectsAllRules()) {

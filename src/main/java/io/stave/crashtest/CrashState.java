@@ -14,7 +14,8 @@ record CrashState(int writes, int done, boolean powerCut) {
 
     /** The name that selects the state. A power cut can leave several, which share it. */
     String name() {
-        return Replay.NAME + ' '
+        return Replay.NAME
+                + ' '
                 + (powerCut ? SiteFault.POWER_CUT.faultName(done) : SiteFault.KILL_AFTER_WRITE.faultName(writes));
     }
 

@@ -117,9 +117,10 @@ public final class CrashTest {
     }
 
     /**
-     * Sets the time after which no kind of fault is repeated; the default is 25 seconds. The {@linkplain #replay replay} runs, and every kind that the workload
-     * reaches is tried once, however long that takes, so zero gives the smallest run that can pass. The run ends at the
-     * first failure. If faults are {@linkplain #only selected}, they all run instead.
+     * Sets the time after which no kind of fault is repeated; the default is 25 seconds. The {@linkplain #replay
+     * replay} runs, and every kind that the workload reaches is tried once, however long that takes, so zero gives the
+     * smallest run that can pass. The run ends at the first failure. If faults are {@linkplain #only selected}, they
+     * all run instead.
      *
      * @since 0.6
      */
@@ -132,8 +133,8 @@ public final class CrashTest {
     }
 
     /**
-     * Also simulates a power cut whenever an operation is reported as done: the log loses
-     * everything that the application has not had fsynced. Use it if reported operations must survive the loss of the machine.
+     * Also simulates a power cut whenever an operation is reported as done: the log loses everything that the
+     * application has not had fsynced. Use it if reported operations must survive the loss of the machine.
      *
      * @since 0.6
      */
@@ -147,8 +148,8 @@ public final class CrashTest {
      * are sampled for four times the {@linkplain #budget budget}.
      *
      * <p>A replay does not restore files outside the store, so a state that fails is tried again with a real kill. The
-     * failure is dismissed only if that kill reaches the same keys, values and reported operations, and passes. Turn the
-     * replay off if the check reads such files and the workload differs from run to run.
+     * failure is dismissed only if that kill reaches the same keys, values and reported operations, and passes. Turn
+     * the replay off if the check reads such files and the workload differs from run to run.
      *
      * @since 0.7
      */
@@ -170,7 +171,8 @@ public final class CrashTest {
 
     /**
      * Selects faults by name, name fragment or script, separated by commas: {@code "after write,fail.btm"}. The system
-     * property {@code byteman} overrides this. The empty string selects all, and {@code "replay"} the {@linkplain #replay replay}.
+     * property {@code byteman} overrides this. The empty string selects all, and {@code "replay"} the
+     * {@linkplain #replay replay}.
      */
     public CrashTest only(String faults) {
         this.selector = Objects.requireNonNull(faults, "faults");
@@ -178,11 +180,12 @@ public final class CrashTest {
     }
 
     /**
-     * Runs the workload and the check without a fault, in each crash state and under each fault, and prints a table of the results. Stores
-     * that fail are kept under {@code target/crash}, or the system property {@code stave.crash.dir}.
+     * Runs the workload and the check without a fault, in each crash state and under each fault, and prints a table of
+     * the results. Stores that fail are kept under {@code target/crash}, or the system property
+     * {@code stave.crash.dir}.
      *
-     * @throws AssertionError if the check fails, the workload hangs, throws or writes nothing, no fault fires, a call site is never reached again, or
-     *     Byteman cannot transform the JDK
+     * @throws AssertionError if the check fails, the workload hangs, throws or writes nothing, no fault fires, a call
+     *     site is never reached again, or Byteman cannot transform the JDK
      * @throws IllegalArgumentException if the workload is not serializable, a rule is invalid, or a selector matches
      *     nothing
      * @throws IllegalStateException if Byteman is not on the class path, or the thread is interrupted

@@ -30,7 +30,12 @@ import java.util.stream.Stream;
  * @param builtIn the kills and I/O failures of Stave's own suite
  * @param custom the application's rules
  */
-record Faults(List<Rule> tracing, List<Rule> recording, Map<SiteFault, Rule> templates, List<Rule> builtIn, List<Rule> custom) {
+record Faults(
+        List<Rule> tracing,
+        List<Rule> recording,
+        Map<SiteFault, Rule> templates,
+        List<Rule> builtIn,
+        List<Rule> custom) {
 
     /** The application cannot react to a kill, so all kills inside the store are one kind of fault. */
     private static final String KILL_INSIDE_STORE = "kill inside the store";
@@ -103,9 +108,8 @@ record Faults(List<Rule> tracing, List<Rule> recording, Map<SiteFault, Rule> tem
                 .map(Rule::textUnreported);
         Stream<String> recorders =
                 trial.killAt() == null ? Stream.of() : recording.stream().map(Rule::textUnreported);
-        Stream<String> counters = trial.isBaseline()
-                ? counted().stream().map(rule -> rule.textCounting(MAX_COUNTED_HITS))
-                : Stream.of();
+        Stream<String> counters =
+                trial.isBaseline() ? counted().stream().map(rule -> rule.textCounting(MAX_COUNTED_HITS)) : Stream.of();
         return Stream.of(tracers, recorders, counters).flatMap(rules -> rules).collect(Collectors.joining());
     }
 
@@ -122,7 +126,8 @@ record Faults(List<Rule> tracing, List<Rule> recording, Map<SiteFault, Rule> tem
                     .filter(site -> site.call() == fault.call)
                     .toList();
             int size = replayed && fault.isReplayed() ? 0 : fault.sample;
-            sample(fault, calls, size, selector, seed).forEach(number -> trials.add(aimed(fault, template, calls, number)));
+            sample(fault, calls, size, selector, seed)
+                    .forEach(number -> trials.add(aimed(fault, template, calls, number)));
         });
         RuleSet rules =
                 new RuleSet(Stream.concat(custom.stream(), builtIn.stream()).toList());

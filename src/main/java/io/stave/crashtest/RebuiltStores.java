@@ -142,7 +142,8 @@ final class RebuiltStores implements AutoCloseable {
     public void close() {
         opening.forEach(rebuilt -> closing.add(release(rebuilt, false)));
         try {
-            CompletableFuture.allOf(closing.toArray(CompletableFuture<?>[]::new)).join();
+            CompletableFuture.allOf(closing.toArray(CompletableFuture<?>[]::new))
+                    .join();
         } finally {
             pool.shutdown();
         }

@@ -12,8 +12,8 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
-import io.stave.engine.io.FileHeader;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.FileHeader;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.segments.SegmentAppender;
 import java.io.IOException;
@@ -31,6 +31,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,8 +46,14 @@ final class Recorder {
     /** How long a write is held back for the reports that preceded it in the recording. */
     private static final long HOLD_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+    /** How long a write is held back while its caller runs on, and how much time all callers may waste that way. */
+    private static final long HEAD_START_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private static final long TOTAL_HEAD_START_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long POLL_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
+
     /** A write that has been admitted to the queue. */
-    private record Request(CallSite site, int records, Durability durability) {}
+    private record Request(CallSite site, int records, Durability durability, Thread caller) {}
 
     private static volatile @Nullable Recorder installed;
 
@@ -72,6 +79,9 @@ final class Recorder {
     private long lastQueued;
     private int visible;
     private int manifests;
+
+    // Write leader only.
+    private long wastedNanos;
 
     private Recorder(Path directory, WorkloadJournal journal, CrashState killAt) throws IOException {
         this.directory = directory;
@@ -100,7 +110,8 @@ final class Recorder {
 
     /** Called under the write queue's lock, so in the order of the log. */
     synchronized void admitted(long sequence, int records, Durability durability) {
-        queued.put(sequence, new Request(shared(CallSite.current(CallSite.Call.WRITE)), records, durability));
+        CallSite site = shared(CallSite.current(CallSite.Call.WRITE));
+        queued.put(sequence, new Request(site, records, durability, Thread.currentThread()));
         lastQueued = sequence;
         if (durability.isSync()) {
             syncs.request(sequence);
@@ -118,7 +129,36 @@ final class Recorder {
     }
 
     /** The group is in the file, but no thread knows that yet. */
-    synchronized void appended(GroupRecords group, SegmentAppender appender) throws IOException, InterruptedException {
+    void appended(GroupRecords group, SegmentAppender appender) throws IOException, InterruptedException {
+        letRunOn(record(group, appender));
+    }
+
+    /**
+     * Holds a group back until its callers block. One that does not wait for its write then always reports it too
+     * early, and not only if it wins a race with the store.
+     */
+    private void letRunOn(Set<Thread> callers) {
+        long start = nanos();
+        callers.remove(Thread.currentThread());
+        while (wastedNanos < TOTAL_HEAD_START_NANOS && callers.stream().anyMatch(Recorder::isRunning)) {
+            if (nanos() - start >= HEAD_START_NANOS) {
+                wastedNanos += HEAD_START_NANOS;
+                return;
+            }
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+    }
+
+    /** A thread that waits for a monitor may be about to report. */
+    private static boolean isRunning(Thread thread) {
+        Thread.State state = thread.getState();
+        return state == Thread.State.RUNNABLE || state == Thread.State.BLOCKED;
+    }
+
+    /** Returns the callers of the group's writes. */
+    private synchronized Set<Thread> record(GroupRecords group, SegmentAppender appender)
+            throws IOException, InterruptedException {
+        Set<Thread> callers = new HashSet<>();
         for (int first = 0; first < group.count(); ) {
             if (!killAt.powerCut() && writes.size() == killAt.writes()) {
                 killBefore(group, first, appender);
@@ -139,8 +179,10 @@ final class Recorder {
                     contents.value()));
             numbers.put(sequence, writes.size());
             unpublished.put(sequence, request);
+            callers.add(request.caller);
             first = last + 1;
         }
+        return callers;
     }
 
     private static long end(GroupRecords group, int record) {
@@ -204,8 +246,8 @@ final class Recorder {
         unpublished.clear();
     }
 
-    /** The change feed delivers only durable writes, so an application may rely on that instead of a sync. */
-    synchronized void delivered(long sequence) {
+    /** The application can tell that the log is durable up to this sequence. */
+    synchronized void promised(long sequence) {
         syncs.promise(Math.min(sequence, numbers.lastKey()));
     }
 
@@ -256,7 +298,9 @@ final class Recorder {
         Map<String, Long> lengths = new HashMap<>();
         for (long id : uploads) {
             // The journal decides which chunks count, so the blob may already hold later ones.
-            lengths.put(BlobNames.upload(id), store.resolve(BlobNames.upload(id)).toFile().length());
+            lengths.put(
+                    BlobNames.upload(id),
+                    store.resolve(BlobNames.upload(id)).toFile().length());
             lengths.put(BlobNames.blob(id), Long.MAX_VALUE);
         }
         return new Moment(writes.size() + (long) reports.size(), System.currentTimeMillis(), Map.copyOf(lengths));

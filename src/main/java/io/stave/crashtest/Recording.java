@@ -128,7 +128,8 @@ record Recording(List<Write> writes, List<Report> reports, List<Blob> blobs) imp
     /** When the crash happens. */
     Moment moment(CrashState state) {
         Moment appended = boundary(state).moment();
-        Moment reported = state.done() == 0 ? appended : reports.get(state.done() - 1).moment();
+        Moment reported =
+                state.done() == 0 ? appended : reports.get(state.done() - 1).moment();
         return reported.order() > appended.order() ? reported : appended;
     }
 
@@ -136,8 +137,8 @@ record Recording(List<Write> writes, List<Report> reports, List<Blob> blobs) imp
     String blame(CrashState state) {
         List<String> sentences = new ArrayList<>();
         if (state.powerCut()) {
-            sentences.add(
-                    SiteFault.POWER_CUT.blame + reports.get(state.done() - 1).site().frames());
+            sentences.add(SiteFault.POWER_CUT.blame
+                    + reports.get(state.done() - 1).site().frames());
         } else if (state.writes() > 0) {
             sentences.add(SiteFault.KILL_AFTER_WRITE.blame
                     + writes.get(state.writes() - 1).site().frames());

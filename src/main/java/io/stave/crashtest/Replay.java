@@ -133,7 +133,10 @@ final class Replay {
         WorkloadRunner child = campaign.inject(Trial.recordedUntil(state));
         if (!child.ranAsIntended()) {
             return Optional.of(unconfirmed(
-                    state, failure, "it did not run as the first one did: " + String.join("\n", child.outcome().problems())));
+                    state,
+                    failure,
+                    "it did not run as the first one did: "
+                            + String.join("\n", child.outcome().problems())));
         }
         Recording killed = Recording.read(child.directory());
         CrashState reached = killed.reached(state);
@@ -178,7 +181,8 @@ final class Replay {
                         "UNCONFIRMED by a run with a real kill: " + reason,
                         "a replay does not restore files outside the store: if the check reads such files, turn it off"
                                 + " with replay(false); otherwise the failure is real",
-                        "the replayed store is in " + Application.store(failure.scratch().path())));
+                        "the replayed store is in "
+                                + Application.store(failure.scratch().path())));
     }
 
     private String coverage(int states) {

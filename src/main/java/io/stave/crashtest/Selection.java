@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param states the names of crash states, where {@link Replay#NAME} stands for all
  * @param rules a selector for a {@link RuleSet}, or null for no rules
  */
-record Selection(boolean isExplicit, List<String> states, @Nullable String rules) {
+record Selection(
+        boolean isExplicit, List<String> states, @Nullable String rules) {
 
     private static final Pattern STATES = Pattern.compile(Replay.NAME + "( (after write|power cut at done) \\d+)?");
 
@@ -27,12 +28,14 @@ record Selection(boolean isExplicit, List<String> states, @Nullable String rules
         if (selector == null || RuleSet.selectsAll(selector)) {
             return new Selection(selector != null, replay ? List.of(Replay.NAME) : List.of(), "");
         }
-        List<String> names = Arrays.stream(selector.split(",")).map(String::strip).toList();
+        List<String> names =
+                Arrays.stream(selector.split(",")).map(String::strip).toList();
         List<String> states = names.stream().filter(STATES.asMatchPredicate()).toList();
         if (states.isEmpty()) {
             return new Selection(true, states, selector); // unchanged, because a rule's name may contain a comma
         }
-        List<String> rules = names.stream().filter(name -> !states.contains(name)).toList();
+        List<String> rules =
+                names.stream().filter(name -> !states.contains(name)).toList();
         return new Selection(true, states, rules.isEmpty() ? null : String.join(",", rules));
     }
 
@@ -59,11 +62,14 @@ record Selection(boolean isExplicit, List<String> states, @Nullable String rules
      */
     List<CrashState> select(List<CrashState> all) {
         for (String name : states) {
-            if (!name.equals(Replay.NAME) && all.stream().noneMatch(state -> state.name().equals(name))) {
-                throw new IllegalArgumentException("this run has no crash state '" + name + "'; '" + Replay.NAME
-                        + "' selects all " + all.size());
+            if (!name.equals(Replay.NAME)
+                    && all.stream().noneMatch(state -> state.name().equals(name))) {
+                throw new IllegalArgumentException(
+                        "this run has no crash state '" + name + "'; '" + Replay.NAME + "' selects all " + all.size());
             }
         }
-        return replaysAll() ? all : all.stream().filter(state -> states.contains(state.name())).toList();
+        return replaysAll()
+                ? all
+                : all.stream().filter(state -> states.contains(state.name())).toList();
     }
 }

@@ -13,7 +13,12 @@ import org.jspecify.annotations.Nullable;
  * @param hit which arrival at the site or the rule triggers the fault, from 1; 0 to go by the rule's settings
  * @param killAt the state in which the {@link Recorder} kills the child, or null if the run is not recorded
  */
-record Trial(Fault fault, String kind, @Nullable CallSite site, int hit, @Nullable CrashState killAt) {
+record Trial(
+        Fault fault,
+        String kind,
+        @Nullable CallSite site,
+        int hit,
+        @Nullable CrashState killAt) {
 
     private static final Fault NONE = new Fault("baseline", List.of(), List.of());
 

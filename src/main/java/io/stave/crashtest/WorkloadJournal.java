@@ -62,7 +62,8 @@ final class WorkloadJournal {
 
     static WorkloadJournal append(Path directory) throws IOException {
         return new WorkloadJournal(
-                new FileOutputStream(directory.resolve(FILE).toFile(), true), lines(directory).size());
+                new FileOutputStream(directory.resolve(FILE).toFile(), true),
+                lines(directory).size());
     }
 
     synchronized void add(Event event, String text) {

@@ -78,7 +78,9 @@ final class WorkloadMain {
         child.halt(Event.FINISHED, "");
     }
 
-    private void run(Path directory, Mode mode, Rule.Phase armed, WriteTracer.Target target, @Nullable Recorder recorder) throws Exception {
+    private void run(
+            Path directory, Mode mode, Rule.Phase armed, WriteTracer.Target target, @Nullable Recorder recorder)
+            throws Exception {
         arm(armed == Rule.Phase.CREATE || armed == Rule.Phase.RECOVERY);
         try (Stave store = application.open(directory)) {
             opened = true;
@@ -94,7 +96,9 @@ final class WorkloadMain {
                 if (recorder != null) {
                     recorder.done(site, operation);
                 }
+                tracer.mergeIfDue();
             });
+            tracer.mergeIfDue();
             if (mode == Mode.ABANDON) {
                 halt(Event.FINISHED, "");
             }

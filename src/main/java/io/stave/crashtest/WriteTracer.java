@@ -9,6 +9,7 @@ import io.stave.crashtest.CallSite.Call;
 import io.stave.crashtest.WorkloadJournal.Event;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -43,11 +44,15 @@ final class WriteTracer {
     private final Target target;
     private final Thread workload = Thread.currentThread();
 
+    private final AtomicInteger writes = new AtomicInteger();
+
     private volatile @Nullable Write targetWrite;
+
+    /** Futures complete in order, so no asynchronous write is pending once this one is done. */
+    private volatile CompletableFuture<?> lastAsync = CompletableFuture.completedFuture(0L);
 
     // Guarded by this.
     private int targetHits;
-    private int writes;
     private long nextMerge;
 
     private WriteTracer(Stave store, WorkloadJournal journal, Target target, boolean merges) {
@@ -94,18 +99,24 @@ final class WriteTracer {
     }
 
     static void wrote() {
+        returned();
+        WriteTracer tracer = installed;
+        if (tracer != null) {
+            tracer.mergeIfDue();
+        }
+    }
+
+    private static void returned() {
         WriteTracer tracer = installed;
         Write write = tracer == null ? null : CURRENT_WRITE.get();
         if (tracer == null || write == null) {
             return;
         }
         tracer.journal.add(Event.WROTE, write.site.frames());
+        tracer.writes.incrementAndGet();
         Write targeted = tracer.targetWrite;
         if (targeted != null && targeted.sequence == write.sequence) {
             tracer.afterTarget();
-        }
-        if (tracer.isMergeDue()) {
-            tracer.merge();
         }
     }
 
@@ -113,13 +124,14 @@ final class WriteTracer {
         WriteTracer tracer = installed;
         Write write = tracer == null ? null : CURRENT_WRITE.get();
         if (tracer != null && write != null) {
+            tracer.lastAsync = future;
             CompletableFuture<?> unused = future.whenComplete((result, failure) -> {
                 if (isFault(failure)) {
                     tracer.journal.add(Event.FAILED, write.site.frames());
                 }
             });
         }
-        wrote();
+        returned();
     }
 
     static void failed(Throwable failure) {
@@ -185,14 +197,18 @@ final class WriteTracer {
 
     /** Due after writes 1, 4, 13, 40 and so on, which keeps the total cost linear. */
     private synchronized boolean isMergeDue() {
-        if (++writes < nextMerge) {
+        if (writes.get() < nextMerge) {
             return false;
         }
-        nextMerge = 3L * writes + 1;
+        nextMerge = 3L * writes.get() + 1;
         return true;
     }
 
-    private void merge() {
+    /** A merge waits for pending writes, so with one it would hide that the workload does not. */
+    void mergeIfDue() {
+        if (!lastAsync.isDone() || !isMergeDue()) {
+            return;
+        }
         MERGING.set(true);
         try {
             store.merge();

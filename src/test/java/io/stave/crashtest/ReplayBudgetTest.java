@@ -56,7 +56,8 @@ class ReplayBudgetTest extends KitFixture {
                     assertTrue(keys == 0 || keys == Long.parseLong(Files.readString(Path.of(count))));
                 });
 
-        assertFinds("a SAMPLE of 3 of 11 crash states checked, of which 2 failed .* left 8 similar .* UNDECIDED", printed);
+        assertFinds(
+                "a SAMPLE of 3 of 11 crash states checked, of which 2 failed .* left 8 similar .* UNDECIDED", printed);
         assertNothingIsLeft();
     }
 }

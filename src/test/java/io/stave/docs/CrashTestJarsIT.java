@@ -49,6 +49,13 @@ class CrashTestJarsIT {
         assertTrue(Files.exists(Path.of(kept, "store", "MANIFEST")), output);
     }
 
+    @Test
+    void replayFindsTheSameState() throws Exception {
+        String output = run(example, 1, "replay");
+
+        assertTrue(output.matches("(?s).*FAILED replay after write 1\\s.*confirmed by a real kill.*"), output);
+    }
+
     @Tag("long")
     @Test
     void transactionPasses() throws Exception {

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
 import io.stave.BlobUpload;
-import io.stave.Changes;
 import io.stave.Durability;
 import io.stave.Entry;
 import io.stave.Stave;
@@ -23,7 +22,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -128,6 +126,27 @@ class ReplayCrashIT extends KitFixture {
                         .thenRun(() -> done.accept(id)))
                 .toList()
                 .forEach(CompletableFuture::join);
+    }
+
+    @Test
+    void writeThatIsNotAwaitedIsFoundEvenIfTheStoreIsFaster() {
+        CrashTest test = replay((store, done) -> {
+            for (int i = 1; i <= 50; i++) {
+                CompletableFuture<Long> write = store.putAsync(key(i), key(i), UNSYNCED);
+                if (i != 40) { // a merge of the kit is due after this one
+                    write.join();
+                }
+                for (int spins = 0; spins < 100_000 && !write.isDone(); spins++) {
+                    Thread.onSpinWait();
+                }
+                done.accept(Integer.toString(i));
+                write.join();
+            }
+        });
+
+        assertFinds(
+                "(?s)FAILED replay after write 39\\s.*lost 40.*confirmed by a real kill",
+                failure(test, ReplayCrashIT::allDoneExist));
     }
 
     @Test
@@ -241,6 +260,7 @@ class ReplayCrashIT extends KitFixture {
                             assertNotNull(cursor.next(Duration.ofMinutes(1)));
                         }
                     });
+                    report.accept(store::close);
                 })
                 .powerCuts()
                 .verify(ReplayCrashIT::allDoneExist);
