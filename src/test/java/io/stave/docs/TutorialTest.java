@@ -69,8 +69,8 @@ class TutorialTest {
                         .lines()
                         .toList());
 
-        assertEquals(3, consoles.size());
-        for (Block console : consoles.subList(1, consoles.size())) {
+        assertEquals(4, consoles.size()); // TutorialProjectIT runs the second
+        for (Block console : consoles.subList(2, consoles.size())) {
             for (String example : String.join("\n", console.lines()).split("\n(?=\\$ )")) {
                 runCommand(example.lines().toList(), store);
             }
