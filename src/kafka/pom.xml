@@ -1,5 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Stave as the state store of Kafka Streams. "mvn -f src verify -Donly=kafka" builds and tests it; -Dlong adds a real broker. -->
+<!-- Stave as the state store of Kafka Streams. "mvn -f src verify -Donly=kafka" builds and tests it; -Dlong adds a real broker,
+     and test-releases runs it on the other supported releases of Kafka. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
@@ -15,9 +16,19 @@
 
   <name>Stave for Kafka Streams</name>
   <description>Key-value, window and session stores for Kafka Streams, without native code.</description>
+  <!-- Fill in url and scm before publishing. -->
+  <url/>
+  <scm>
+    <url/>
+  </scm>
 
   <properties>
+    <!-- The adapter is compiled against the newest supported release. -->
     <kafka.version>4.4.0</kafka.version>
+    <!-- Some tests also run it on another release, with that one's RocksDB. -->
+    <kafka.other>3.9.2</kafka.other>
+    <rocksdb.other>7.9.2</rocksdb.other>
+    <kafka.other.jars>${project.build.directory}/kafka-${kafka.other}</kafka.other.jars>
     <!-- The version that Kafka uses. -->
     <slf4j.version>1.7.36</slf4j.version>
   </properties>
@@ -65,6 +76,9 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <argLine>${stave.test.jit} -Dorg.slf4j.simpleLogger.defaultLogLevel=warn</argLine>
+          <systemPropertyVariables>
+            <stave.kafka.other>${kafka.other.jars}</stave.kafka.other>
+          </systemPropertyVariables>
         </configuration>
       </plugin>
       <plugin>
@@ -134,6 +148,11 @@
           <scope>test</scope>
         </dependency>
         <dependency>
+          <groupId>org.junit.platform</groupId>
+          <artifactId>junit-platform-launcher</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
           <groupId>org.hamcrest</groupId>
           <artifactId>hamcrest</artifactId>
           <version>2.2</version>
@@ -152,6 +171,60 @@
           <scope>test</scope>
         </dependency>
       </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>other-release</id>
+                <phase>process-test-resources</phase>
+                <goals>
+                  <goal>copy</goal>
+                </goals>
+                <configuration>
+                  <skip>${skipTests}</skip>
+                  <outputDirectory>${kafka.other.jars}</outputDirectory>
+                  <artifactItems>
+                    <artifactItem>
+                      <groupId>org.apache.kafka</groupId>
+                      <artifactId>kafka-streams</artifactId>
+                      <version>${kafka.other}</version>
+                    </artifactItem>
+                    <artifactItem>
+                      <groupId>org.apache.kafka</groupId>
+                      <artifactId>kafka-streams</artifactId>
+                      <version>${kafka.other}</version>
+                      <classifier>test</classifier>
+                    </artifactItem>
+                    <artifactItem>
+                      <groupId>org.apache.kafka</groupId>
+                      <artifactId>kafka-streams-test-utils</artifactId>
+                      <version>${kafka.other}</version>
+                    </artifactItem>
+                    <artifactItem>
+                      <groupId>org.apache.kafka</groupId>
+                      <artifactId>kafka-clients</artifactId>
+                      <version>${kafka.other}</version>
+                    </artifactItem>
+                    <artifactItem>
+                      <groupId>org.apache.kafka</groupId>
+                      <artifactId>kafka-clients</artifactId>
+                      <version>${kafka.other}</version>
+                      <classifier>test</classifier>
+                    </artifactItem>
+                    <artifactItem>
+                      <groupId>org.rocksdb</groupId>
+                      <artifactId>rocksdbjni</artifactId>
+                      <version>${rocksdb.other}</version>
+                    </artifactItem>
+                  </artifactItems>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <id>checks</id>
@@ -175,6 +248,84 @@
                 </configuration>
               </execution>
             </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- See docs/RELEASING.md. -->
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default</id>
+                <configuration>
+                  <rules combine.self="override">
+                    <requireReleaseVersion/>
+                    <requireProperty>
+                      <property>project.url</property>
+                      <regex>https://.+</regex>
+                      <regexMessage>fill in the project url in src/kafka/pom.xml</regexMessage>
+                    </requireProperty>
+                    <requireProperty>
+                      <property>project.scm.url</property>
+                      <regex>https://.+</regex>
+                      <regexMessage>fill in the scm url in src/kafka/pom.xml</regexMessage>
+                    </requireProperty>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>3.3.1</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar-no-fork</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>3.12.0</version>
+            <configuration>
+              <doclint>all,-missing</doclint>
+              <quiet>true</quiet>
+              <notimestamp>true</notimestamp>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-gpg-plugin</artifactId>
+            <version>3.2.8</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>sign</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.sonatype.central</groupId>
+            <artifactId>central-publishing-maven-plugin</artifactId>
+            <version>0.12.0</version>
+            <extensions>true</extensions>
+            <configuration>
+              <skipUpload>true</skipUpload>
+            </configuration>
           </plugin>
         </plugins>
       </build>

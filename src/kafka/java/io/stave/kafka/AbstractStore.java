@@ -30,17 +30,29 @@ abstract class AbstractStore implements StateStore {
     }
 
     @Override
-    public final void init(StateStoreContext context, StateStore root) {
-        Storage opened = Storage.open(name, layout, context);
-        storage = opened;
+    public void init(StateStoreContext context, StateStore root) {
+        // Kafka closes only registered stores.
         try {
+            Storage opened = Storage.open(name, layout, context);
+            storage = opened;
             removeMetrics = StoreMetrics.register(name, opened, context);
             context.register(root, KafkaInternals.restoreCallback(opened::restore));
         } catch (RuntimeException e) {
-            // Kafka closes only registered stores.
             close();
             throw e;
+        } catch (NoSuchMethodError | NoSuchFieldError | NoClassDefFoundError e) {
+            close();
+            throw KafkaRelease.incompatible(e);
         }
+    }
+
+    /** Abstract in Kafka 3.9, whose own contexts all implement both interfaces. */
+    @SuppressWarnings({"deprecation", "removal"})
+    public final void init(org.apache.kafka.streams.processor.ProcessorContext context, StateStore root) {
+        if (!(context instanceof StateStoreContext storeContext)) {
+            throw new UnsupportedOperationException("Initialize state store " + name + " with a StateStoreContext");
+        }
+        init(storeContext, root);
     }
 
     final Storage storage() {
@@ -94,6 +106,15 @@ abstract class AbstractStore implements StateStore {
         }
     }
 
+    /** Up to Kafka 4.2, this precedes each write of the {@link OffsetFile}, which commits the store. */
+    @Override
+    @SuppressWarnings("deprecation")
+    public final void flush() {
+        if (isOpen()) {
+            storage().sync();
+        }
+    }
+
     @Override
     public final Position getPosition() {
         Storage current = storage;
@@ -101,7 +122,7 @@ abstract class AbstractStore implements StateStore {
     }
 
     @Override
-    public final <R> QueryResult<R> query(Query<R> query, PositionBound bound, QueryConfig config) {
+    public <R> QueryResult<R> query(Query<R> query, PositionBound bound, QueryConfig config) {
         return storage().query(query, bound, config, this);
     }
 

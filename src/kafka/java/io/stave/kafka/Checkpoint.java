@@ -9,61 +9,50 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import org.apache.kafka.common.TopicPartition;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What a state store knows about its data. It is one record in the same log as the data. If a write survives a crash,
  * so do all earlier ones, so the offsets are never ahead of the data, without an fsync.
  *
  * <pre>
- * version (1) | layout (UTF) | clean (1) | stream time (8) | offsets | position
+ * version (1) | layout (UTF) | clean (1) | oldest live time (8) | offsets | position | upgrades | key shape
  * offsets, position = count (4) | { topic (UTF) | partition (4) | offset (8) }
+ * upgrades          = timestamps since (8) | headers since (8)
+ * key shape         = minimum length (4) | last zero (4)
  * </pre>
  *
- * @param layout the {@link Layout#id()} of the data
- * @param clean whether the data is known to have no write that Kafka has not committed
- * @param streamTime the {@linkplain StreamTime#latest() stream time}, or -1
- * @param offsets the committed changelog offsets
- * @param position the input offsets that the data reflects, for interactive queries
+ * <p>Version 1, of release 0.6, ends after the position, and has the stream time in place of the oldest live time.
+ *
+ * <p>The store's lock guards it.
  */
-record Checkpoint(
-        String layout,
-        boolean clean,
-        long streamTime,
-        Map<TopicPartition, Long> offsets,
-        Map<TopicPartition, Long> position) {
+final class Checkpoint {
+    private static final int VERSION = 2;
 
-    private static final int VERSION = 1;
+    /** The {@link Layout#id()} of the data. */
+    String layout;
 
-    static Checkpoint empty(Layout layout) {
-        return new Checkpoint(layout.id(), true, -1, Map.of(), Map.of());
-    }
+    /** Whether the data is known to have no write that Kafka has not committed. */
+    boolean clean = true;
 
-    Checkpoint withClean(boolean clean) {
-        return new Checkpoint(layout, clean, streamTime, offsets, position);
-    }
+    /** Windows and sessions before this time have expired. */
+    long oldestLive;
 
-    /** Whether the store has had a changelog, from which it can be restored. */
-    boolean logged() {
-        return !offsets.isEmpty();
-    }
+    /** The committed changelog offsets. */
+    Map<TopicPartition, Long> offsets = Map.of();
 
-    /** Written by hand because on Java 17 the generated method leaks the class loader of an undeployed application. */
-    @Override
-    public boolean equals(@Nullable Object other) {
-        return other instanceof Checkpoint that
-                && layout.equals(that.layout)
-                && clean == that.clean
-                && streamTime == that.streamTime
-                && offsets.equals(that.offsets)
-                && position.equals(that.position);
-    }
+    /** The input offsets that the data reflects, for interactive queries. */
+    Map<TopicPartition, Long> position = Map.of();
 
-    @Override
-    public int hashCode() {
-        return Objects.hash(layout, clean, streamTime, offsets, position);
+    Upgrades upgrades = Upgrades.NONE;
+
+    KeyShape keyShape = KeyShape.EMPTY;
+
+    /** Whether it was read from version 1, so that the key shape is unknown. Not stored. */
+    boolean version1;
+
+    Checkpoint(String layout) {
+        this.layout = layout;
     }
 
     byte[] encode() {
@@ -72,9 +61,13 @@ record Checkpoint(
             out.writeByte(VERSION);
             out.writeUTF(layout);
             out.writeBoolean(clean);
-            out.writeLong(streamTime);
+            out.writeLong(oldestLive);
             write(out, offsets);
             write(out, position);
+            out.writeLong(upgrades.timestampsSince());
+            out.writeLong(upgrades.headersSince());
+            out.writeInt(keyShape.minLength());
+            out.writeInt(keyShape.lastZero());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -91,14 +84,24 @@ record Checkpoint(
     }
 
     /** Decodes a checkpoint, or throws if it is malformed or a newer release wrote it. */
-    static Checkpoint decode(byte[] bytes) throws IOException {
+    static Checkpoint decode(byte[] bytes, long retention) throws IOException {
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
         try {
             int version = in.readUnsignedByte();
-            if (version != VERSION) {
-                throw new IOException("the checkpoint has format version " + version + ", expected " + VERSION);
+            if (version < 1 || version > VERSION) {
+                throw new IOException("the checkpoint has format version " + version + ", expected 1 to " + VERSION);
             }
-            return new Checkpoint(in.readUTF(), in.readBoolean(), in.readLong(), read(in), read(in));
+            Checkpoint checkpoint = new Checkpoint(in.readUTF());
+            checkpoint.version1 = version == 1;
+            checkpoint.clean = in.readBoolean();
+            checkpoint.oldestLive = version == 1 ? StreamTime.oldestAt(in.readLong(), retention) : in.readLong();
+            checkpoint.offsets = read(in);
+            checkpoint.position = read(in);
+            if (version > 1) {
+                checkpoint.upgrades = new Upgrades(in.readLong(), in.readLong());
+                checkpoint.keyShape = new KeyShape(in.readInt(), in.readInt());
+            }
+            return checkpoint;
         } catch (EOFException e) {
             throw new IOException("the checkpoint is truncated after " + bytes.length + " bytes", e);
         }

@@ -26,14 +26,21 @@ import org.apache.kafka.streams.query.PositionBound;
 import org.apache.kafka.streams.query.Query;
 import org.apache.kafka.streams.query.QueryConfig;
 import org.apache.kafka.streams.query.QueryResult;
+import org.apache.kafka.streams.state.internals.ManagedKeyValueIterator;
 import org.apache.kafka.streams.state.internals.StoreQueryUtils;
 import org.apache.kafka.streams.state.internals.WithRetentionPeriod;
 
-/** Every use of a Kafka class outside its public API. Check these first when moving to another Kafka release. */
+/**
+ * The uses of Kafka's classes outside its public API. Check these, {@link KafkaTask} and {@link OffsetFile} first when
+ * moving to another Kafka release.
+ */
 final class KafkaInternals {
 
     /** Lets Kafka skip the expired part of a changelog when it restores the store. */
     interface HasRetention extends WithRetentionPeriod {}
+
+    /** Kafka casts the result of a range query to this type when it adds timestamps to a plain store. */
+    interface ManagedIterator<K> extends ManagedKeyValueIterator<K, byte[]> {}
 
     private KafkaInternals() {}
 
@@ -81,7 +88,7 @@ final class KafkaInternals {
             StateStoreContext context, String store, String name, String description, Gauge<Long> gauge) {
         StreamsMetricsImpl metrics = (StreamsMetricsImpl) context.metrics();
         Map<String, String> tags =
-                metrics.storeLevelTagMap(context.taskId().toString(), StaveStores.METRICS_SCOPE, store);
+                metrics.storeLevelTagMap(context.taskId().toString(), Suppliers.METRICS_SCOPE, store);
         MetricName metric = new MetricName(name, StreamsMetricsImpl.STATE_STORE_LEVEL_GROUP, description, tags);
         metrics.metricsRegistry().addMetricIfAbsent(metric, null, gauge);
         return () -> metrics.metricsRegistry().removeMetric(metric);

@@ -1,9 +1,10 @@
 package io.stave.kafka;
 
+import io.stave.Range;
+import io.stave.ReadView;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.apache.kafka.common.utils.Bytes;
-import org.apache.kafka.streams.DslStoreFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,35 +21,77 @@ import org.jspecify.annotations.Nullable;
  * caches merge their entries with a store's and require this order. The first number of the suffix is the key's
  * <i>time</i>, which decides when it expires.
  *
- * @param id names the encoding of keys and values; it is stored in the checkpoint
- * @param suffixLength the number of bytes after the application's key
+ * @param format what Kafka stores with each value
  * @param retention how long an entry outlives its time, in milliseconds of stream time
- * @param duplicates whether a window holds several values per key
  */
-record Layout(String id, int suffixLength, long retention, boolean duplicates) {
+record Layout(Kind kind, Format format, long retention) {
     private static final byte DATA = 1;
 
-    static Layout keyValue(DslStoreFormat format) {
-        return new Layout("key-value/" + format.name(), 0, Long.MAX_VALUE, false);
+    /** The encoding of keys. */
+    enum Kind {
+        KEY_VALUE("key-value", 0),
+        WINDOW("window", Long.BYTES + Integer.BYTES),
+        /** A window holds several values per key. */
+        WINDOW_DUPLICATES("window-duplicates", Long.BYTES + Integer.BYTES),
+        SESSION("session", Long.BYTES + Long.BYTES);
+
+        private final String id;
+        private final int suffixLength;
+
+        Kind(String id, int suffixLength) {
+            this.id = id;
+            this.suffixLength = suffixLength;
+        }
     }
 
-    static Layout windows(DslStoreFormat format, long retention, boolean duplicates) {
-        String id = (duplicates ? "window-duplicates/" : "window/") + format.name();
-        return new Layout(id, Long.BYTES + Integer.BYTES, retention, duplicates);
+    static Layout keyValue(Format format) {
+        return new Layout(Kind.KEY_VALUE, format, Long.MAX_VALUE);
     }
 
-    static Layout sessions(DslStoreFormat format, long retention) {
-        DslStoreFormat stored = format == DslStoreFormat.TIMESTAMPED ? DslStoreFormat.PLAIN : format;
-        return new Layout("session/" + stored.name(), Long.BYTES + Long.BYTES, retention, false);
+    static Layout windows(Format format, long retention, boolean duplicates) {
+        return new Layout(duplicates ? Kind.WINDOW_DUPLICATES : Kind.WINDOW, format, retention);
+    }
+
+    static Layout sessions(Format format, long retention) {
+        return new Layout(Kind.SESSION, format == Format.TIMESTAMPED ? Format.PLAIN : format, retention);
+    }
+
+    /** Names the encoding of keys and values in the checkpoint. */
+    String id() {
+        return id(format);
+    }
+
+    private String id(Format of) {
+        return kind.id + "/" + of.name();
+    }
+
+    /** Returns the format of a store with this {@link #id()} if it is this one or can be upgraded to it, else null. */
+    @Nullable
+    Format readableFormat(String id) {
+        for (Format earlier : Format.values()) {
+            if (earlier.compareTo(format) <= 0 && id(earlier).equals(id)) {
+                return earlier;
+            }
+        }
+        return null;
     }
 
     /** Whether keys have a time. */
     boolean timed() {
-        return suffixLength > 0;
+        return kind != Kind.KEY_VALUE;
+    }
+
+    boolean duplicates() {
+        return kind == Kind.WINDOW_DUPLICATES;
     }
 
     static byte[] checkpointKey() {
         return new byte[] {0};
+    }
+
+    /** Returns all entries except the checkpoint. */
+    static Range data(ReadView view) {
+        return view.range(new byte[] {DATA}, null);
     }
 
     /** Returns the stored form of a changelog record's key. */
@@ -76,11 +119,15 @@ record Layout(String id, int suffixLength, long retention, boolean duplicates) {
 
     /** Returns the application's key within a stored key. */
     Bytes key(byte[] stored) {
-        return Bytes.wrap(Arrays.copyOfRange(stored, 1, stored.length - suffixLength));
+        return Bytes.wrap(Arrays.copyOfRange(stored, 1, 1 + keyLength(stored)));
+    }
+
+    int keyLength(byte[] stored) {
+        return stored.length - 1 - kind.suffixLength;
     }
 
     long time(byte[] stored) {
-        return ByteBuffer.wrap(stored).getLong(stored.length - suffixLength);
+        return ByteBuffer.wrap(stored).getLong(1 + keyLength(stored));
     }
 
     static long sessionStart(byte[] stored) {
@@ -89,7 +136,7 @@ record Layout(String id, int suffixLength, long retention, boolean duplicates) {
 
     /** Whether the application's key is within these inclusive bounds, of which null is open. */
     boolean keyWithin(byte[] stored, @Nullable Bytes from, @Nullable Bytes to) {
-        int end = stored.length - suffixLength;
+        int end = 1 + keyLength(stored);
         return (from == null || Arrays.compareUnsigned(stored, 1, end, from.get(), 0, from.get().length) >= 0)
                 && (to == null || Arrays.compareUnsigned(stored, 1, end, to.get(), 0, to.get().length) <= 0);
     }

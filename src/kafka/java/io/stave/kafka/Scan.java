@@ -10,7 +10,6 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.kafka.streams.KeyValue;
 import org.apache.kafka.streams.errors.InvalidStateStoreException;
-import org.apache.kafka.streams.state.KeyValueIterator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +20,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <K> the type of the keys
  */
-class Scan<K> implements KeyValueIterator<K, byte[]> {
+class Scan<K> implements KafkaInternals.ManagedIterator<K> {
+
+    /** The number of consecutive rejected keys that cost about as much as a seek. */
+    private static final int MISSES_BEFORE_SEEK = 6;
+
+    /** Tells how far a scan may jump. */
+    interface Skipper {
+        /** Given a run of rejected keys, returns the key after which to continue, or null for the last of them. */
+        byte @Nullable [] skip(byte[] first, byte[] last);
+    }
 
     /**
      * The stored keys that a scan returns.
@@ -29,11 +37,20 @@ class Scan<K> implements KeyValueIterator<K, byte[]> {
      * @param from the inclusive lower bound
      * @param to the exclusive upper bound, or null
      * @param filter selects among the keys within the bounds
+     * @param skipper set if the filter may reject most keys, whose values are then not read
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared or modified
-    record Selection(byte[] from, byte @Nullable [] to, boolean forward, Predicate<byte[]> filter) {
-        static final Selection NOTHING =
-                new Selection(Layout.checkpointKey(), Layout.checkpointKey(), true, key -> false);
+    record Selection(
+            byte[] from,
+            byte @Nullable [] to,
+            boolean forward,
+            Predicate<byte[]> filter,
+            @Nullable Skipper skipper) {
+        static final Selection NOTHING = all(Layout.checkpointKey(), Layout.checkpointKey(), true);
+
+        static Selection all(byte[] from, byte @Nullable [] to, boolean forward) {
+            return new Selection(from, to, forward, key -> true, null);
+        }
     }
 
     private final Storage storage;
@@ -41,12 +58,15 @@ class Scan<K> implements KeyValueIterator<K, byte[]> {
     private final Function<byte[], K> decoder;
 
     private Selection selection = Selection.NOTHING;
-    private Range.@Nullable Cursor<Entry> cursor;
+    private @Nullable ReadView view;
+    private Range.@Nullable Cursor<Entry> entries;
+    private Range.@Nullable Cursor<byte[]> keys;
     private @Nullable Snapshot snapshot;
     private byte @Nullable [] lastKey;
     private @Nullable KeyValue<K, byte[]> next;
     private boolean exhausted;
     private volatile boolean closed;
+    private volatile Runnable onClose = () -> {};
 
     /** The point in time is that of {@link #start()} or the first read, which also call {@code selector}. */
     Scan(Storage storage, Supplier<Selection> selector, Function<byte[], K> decoder) {
@@ -56,31 +76,31 @@ class Scan<K> implements KeyValueIterator<K, byte[]> {
     }
 
     final Scan<K> start() {
-        storage.runLocked(this::cursor);
+        storage.runLocked(this::view);
         return this;
     }
 
-    private Range.Cursor<Entry> cursor() {
-        if (cursor == null) {
+    private ReadView view() {
+        if (view == null) {
             selection = selector.get();
-            cursor = rest(storage.register(this));
+            view = storage.register(this);
         }
-        return cursor;
+        return view;
     }
 
     /** Continues in a snapshot of the state that this scan has been reading, and takes ownership of it. */
     final void continueIn(Snapshot snapshot) {
         this.snapshot = snapshot;
-        cursor().close();
-        cursor = rest(snapshot);
+        view = snapshot;
+        closeCursor();
     }
 
-    private Range.Cursor<Entry> rest(ReadView view) {
-        Range range = view.range(selection.from(), selection.to());
+    private Range rest() {
+        Range range = view().range(selection.from(), selection.to());
         if (!selection.forward()) {
             range = range.descending();
         }
-        return (lastKey == null ? range : range.after(lastKey)).entries();
+        return lastKey == null ? range : range.after(lastKey);
     }
 
     @Override
@@ -115,7 +135,7 @@ class Scan<K> implements KeyValueIterator<K, byte[]> {
         if (!isOpen()) {
             throw new InvalidStateStoreException("The iterator or its state store is closed");
         }
-        // One entry per lock hold, so that a selective query does not stall the writer.
+        // One step per lock hold, so that a selective query does not stall the writer.
         while (next == null && !exhausted) {
             storage.runLocked(this::advance);
         }
@@ -123,31 +143,92 @@ class Scan<K> implements KeyValueIterator<K, byte[]> {
     }
 
     private void advance() {
-        if (exhausted || !cursor().hasNext()) {
-            storage.release(this);
+        if (exhausted) {
             return;
         }
-        Entry entry = cursor().next();
+        ReadView source = view();
+        Skipper skipper = selection.skipper();
+        if (!(skipper == null ? readEntry() : readKeys(source, skipper))) {
+            storage.release(this);
+        }
+    }
+
+    /** Reads one entry, and returns false at the end of the range. */
+    private boolean readEntry() {
+        if (entries == null) {
+            entries = rest().entries();
+        }
+        if (!entries.hasNext()) {
+            return false;
+        }
+        Entry entry = entries.next();
         lastKey = entry.key();
         if (selection.filter().test(entry.key())) {
-            next = KeyValue.pair(decoder.apply(entry.key()), entry.value());
+            found(entry);
+        }
+        return true;
+    }
+
+    /** Reads keys up to a match or a run of misses, and returns false at the end of the range. */
+    private boolean readKeys(ReadView source, Skipper skipper) {
+        if (keys == null) {
+            keys = rest().keys();
+        }
+        byte[] first = null;
+        for (int misses = 1; keys.hasNext(); misses++) {
+            byte[] key = keys.next();
+            lastKey = key;
+            if (selection.filter().test(key)) {
+                found(require(source.getEntry(key)));
+                return true;
+            }
+            first = first == null ? key : first;
+            if (misses == MISSES_BEFORE_SEEK) {
+                byte[] target = skipper.skip(first, key);
+                if (target != null) {
+                    lastKey = target;
+                    closeCursor();
+                }
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void found(Entry entry) {
+        next = KeyValue.pair(decoder.apply(entry.key()), storage.value(entry));
+    }
+
+    /** The next read opens another one after {@link #lastKey}. */
+    private void closeCursor() {
+        if (entries != null) {
+            entries.close();
+            entries = null;
+        }
+        if (keys != null) {
+            keys.close();
+            keys = null;
         }
     }
 
     /** Frees the cursor and the snapshot. Needs the lock. */
     final void free() {
         exhausted = true;
-        if (cursor != null) {
-            cursor.close();
-        }
+        closeCursor();
         if (snapshot != null) {
             snapshot.close();
         }
     }
 
     @Override
+    public final void onClose(Runnable callback) {
+        onClose = callback;
+    }
+
+    @Override
     public final void close() {
         closed = true;
         storage.release(this);
+        onClose.run();
     }
 }

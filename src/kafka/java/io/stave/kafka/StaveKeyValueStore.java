@@ -7,29 +7,47 @@ import java.util.Objects;
 import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.KeyValue;
-import org.apache.kafka.streams.state.HeadersBytesStore;
+import org.apache.kafka.streams.processor.StateStore;
+import org.apache.kafka.streams.processor.StateStoreContext;
+import org.apache.kafka.streams.query.FailureReason;
+import org.apache.kafka.streams.query.PositionBound;
+import org.apache.kafka.streams.query.Query;
+import org.apache.kafka.streams.query.QueryConfig;
+import org.apache.kafka.streams.query.QueryResult;
+import org.apache.kafka.streams.query.RangeQuery;
 import org.apache.kafka.streams.state.KeyValueIterator;
 import org.apache.kafka.streams.state.KeyValueStore;
-import org.apache.kafka.streams.state.TimestampedBytesStore;
+import org.apache.kafka.streams.state.TimestampedKeyValueStore;
 import org.jspecify.annotations.Nullable;
 
-/** A key-value store. The subclasses tell Kafka which format its values have. */
+/** A key-value store. */
 class StaveKeyValueStore extends AbstractStore implements KeyValueStore<Bytes, byte[]> {
 
-    static final class Timestamped extends StaveKeyValueStore implements TimestampedBytesStore {
-        Timestamped(String name, Layout layout) {
-            super(name, layout);
-        }
-    }
-
-    static final class WithHeaders extends StaveKeyValueStore implements HeadersBytesStore {
-        WithHeaders(String name, Layout layout) {
-            super(name, layout);
-        }
-    }
+    /** Whether Kafka cannot pass on the result of a range query; see {@link KafkaRelease#CASTS_TO_ROCKS_DB}. */
+    private volatile boolean rangeQueriesFail;
 
     StaveKeyValueStore(String name, Layout layout) {
         super(name, layout);
+    }
+
+    @Override
+    public void init(StateStoreContext context, StateStore root) {
+        rangeQueriesFail = KafkaRelease.CASTS_TO_ROCKS_DB
+                && layout.format() == Format.PLAIN
+                && root instanceof TimestampedKeyValueStore;
+        super.init(context, root);
+    }
+
+    @Override
+    public <R> QueryResult<R> query(Query<R> query, PositionBound bound, QueryConfig config) {
+        if (rangeQueriesFail && query instanceof RangeQuery) {
+            return QueryResult.forFailure(
+                    FailureReason.UNKNOWN_QUERY_TYPE,
+                    "Before 4.4, Kafka Streams runs range queries on a plain store in a table only if it is RocksDB."
+                            + " Use StaveStores.persistentTimestampedKeyValueStore for store " + name()
+                            + ", which keeps its data");
+        }
+        return super.query(query, bound, config);
     }
 
     @Override
@@ -98,7 +116,7 @@ class StaveKeyValueStore extends AbstractStore implements KeyValueStore<Bytes, b
         }
         byte[] to = Arrays.copyOf(from, last + 1);
         to[last]++;
-        return scan(new Selection(from, to, true, key -> true));
+        return scan(Selection.all(from, to, true));
     }
 
     private KeyValueIterator<Bytes, byte[]> scan(@Nullable Bytes from, @Nullable Bytes to, boolean forward) {
@@ -107,7 +125,7 @@ class StaveKeyValueStore extends AbstractStore implements KeyValueStore<Bytes, b
         }
         byte[] lower = Layout.stored(from == null ? new byte[0] : from.get());
         byte[] upper = to == null ? null : Layout.stored(Arrays.copyOf(to.get(), to.get().length + 1));
-        return scan(new Selection(lower, upper, forward, key -> true));
+        return scan(Selection.all(lower, upper, forward));
     }
 
     private KeyValueIterator<Bytes, byte[]> scan(Selection selection) {

@@ -4,20 +4,13 @@ import java.util.Objects;
 import java.util.function.Predicate;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.kstream.Windowed;
-import org.apache.kafka.streams.state.HeadersBytesStore;
 import org.apache.kafka.streams.state.KeyValueIterator;
 import org.apache.kafka.streams.state.SessionStore;
 import org.jspecify.annotations.Nullable;
 
-/** A session store. The subclass tells Kafka which format its values have. */
+/** A session store. */
 class StaveSessionStore extends TimedStore implements SessionStore<Bytes, byte[]> {
     private static final long MAX = Long.MAX_VALUE;
-
-    static final class WithHeaders extends StaveSessionStore implements HeadersBytesStore {
-        WithHeaders(String name, Layout layout) {
-            super(name, layout);
-        }
-    }
 
     StaveSessionStore(String name, Layout layout) {
         super(name, layout);

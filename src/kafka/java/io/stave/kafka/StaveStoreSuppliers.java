@@ -1,7 +1,5 @@
 package io.stave.kafka;
 
-import java.util.Objects;
-import org.apache.kafka.streams.DslStoreFormat;
 import org.apache.kafka.streams.kstream.EmitStrategy;
 import org.apache.kafka.streams.state.BuiltInDslStoreSuppliers;
 import org.apache.kafka.streams.state.DslKeyValueParams;
@@ -29,25 +27,35 @@ import org.slf4j.LoggerFactory;
 public final class StaveStoreSuppliers implements DslStoreSuppliers {
     private static final Logger LOG = LoggerFactory.getLogger(StaveStoreSuppliers.class);
 
-    /** Creates the suppliers. Kafka Streams calls this constructor. */
-    public StaveStoreSuppliers() {}
-
-    @Override
-    public KeyValueBytesStoreSupplier keyValueStore(DslKeyValueParams params) {
-        return StaveStores.keyValueStore(params.name(), params.dslStoreFormat());
+    /**
+     * Creates the suppliers. Kafka Streams calls this constructor.
+     *
+     * @throws org.apache.kafka.streams.errors.StreamsException if Kafka Streams is older than 3.9
+     */
+    public StaveStoreSuppliers() {
+        KafkaRelease.requireSupported();
     }
 
     @Override
+    @SuppressWarnings("deprecation") // the only accessor up to Kafka 4.2
+    public KeyValueBytesStoreSupplier keyValueStore(DslKeyValueParams params) {
+        Format format = KafkaRelease.HAS_FORMATS
+                ? Format.of(params.dslStoreFormat(), Format.TIMESTAMPED)
+                : Format.of(params.isTimestamped());
+        return Suppliers.keyValue(params.name(), format);
+    }
+
+    @Override
+    @SuppressWarnings("deprecation")
     public WindowBytesStoreSupplier windowStore(DslWindowParams params) {
         if (needsTimeOrder(params.name(), params.emitStrategy())) {
             return BuiltInDslStoreSuppliers.ROCKS_DB.windowStore(params);
         }
-        return StaveStores.windowStore(
-                params.name(),
-                params.retentionPeriod(),
-                params.windowSize(),
-                params.retainDuplicates(),
-                Objects.requireNonNullElse(params.dslStoreFormat(), DslStoreFormat.TIMESTAMPED));
+        Format format = KafkaRelease.HAS_FORMATS
+                ? Format.of(params.dslStoreFormat(), Format.TIMESTAMPED)
+                : Format.of(params.isTimestamped());
+        return Suppliers.window(
+                params.name(), params.retentionPeriod(), params.windowSize(), params.retainDuplicates(), format);
     }
 
     @Override
@@ -55,10 +63,8 @@ public final class StaveStoreSuppliers implements DslStoreSuppliers {
         if (needsTimeOrder(params.name(), params.emitStrategy())) {
             return BuiltInDslStoreSuppliers.ROCKS_DB.sessionStore(params);
         }
-        return StaveStores.sessionStore(
-                params.name(),
-                params.retentionPeriod(),
-                Objects.requireNonNullElse(params.storeFormat(), DslStoreFormat.PLAIN));
+        Format format = KafkaRelease.HAS_FORMATS ? Format.of(params.storeFormat(), Format.PLAIN) : Format.PLAIN;
+        return Suppliers.session(params.name(), params.retentionPeriod(), format);
     }
 
     private static boolean needsTimeOrder(String name, EmitStrategy strategy) {

@@ -1,39 +1,87 @@
 package io.stave.kafka;
 
 import java.time.Duration;
-import java.util.Objects;
-import java.util.function.Supplier;
-import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.DslStoreFormat;
-import org.apache.kafka.streams.processor.StateStore;
-import org.apache.kafka.streams.state.HeadersBytesStoreSupplier;
 import org.apache.kafka.streams.state.KeyValueBytesStoreSupplier;
-import org.apache.kafka.streams.state.KeyValueStore;
 import org.apache.kafka.streams.state.SessionBytesStoreSupplier;
-import org.apache.kafka.streams.state.SessionStore;
-import org.apache.kafka.streams.state.StoreSupplier;
 import org.apache.kafka.streams.state.WindowBytesStoreSupplier;
-import org.apache.kafka.streams.state.WindowStore;
 
 /**
  * Suppliers of individual Stave stores, for {@code Materialized}, {@code StreamJoined} and the store builders of the
- * Processor API. They replace the {@code persistent} methods of {@link org.apache.kafka.streams.state.Stores}.
+ * Processor API. The {@code persistent} methods replace those of {@link org.apache.kafka.streams.state.Stores} with the
+ * same names, and work with all supported releases of Kafka Streams.
  *
- * <p>The format must match the store builder: {@link DslStoreFormat#TIMESTAMPED} for a timestamped builder and for
- * {@code Materialized}, {@link DslStoreFormat#HEADERS} for a builder with headers, and otherwise
- * {@link DslStoreFormat#PLAIN}.
+ * <p>The methods that take a {@link DslStoreFormat} need Kafka Streams 4.3 or later. The format must match the store
+ * builder: {@link DslStoreFormat#TIMESTAMPED} for a timestamped builder and for {@code Materialized},
+ * {@link DslStoreFormat#HEADERS} for a builder with headers, and otherwise {@link DslStoreFormat#PLAIN}.
  *
  * @since 0.6
  */
 public final class StaveStores {
 
-    /** Appears in the tags of Kafka's metrics, as in {@code stave-state-id}. */
-    static final String METRICS_SCOPE = "stave";
-
-    /** Kafka's caches expect a store to sort by time segment and then by key. These stores have a single segment. */
-    private static final long SEGMENT_INTERVAL = Long.MAX_VALUE;
-
     private StaveStores() {}
+
+    /**
+     * {@return a supplier of plain key-value stores}
+     *
+     * @param name the name of the store
+     * @since 0.7
+     */
+    public static KeyValueBytesStoreSupplier persistentKeyValueStore(String name) {
+        return Suppliers.keyValue(name, Format.PLAIN);
+    }
+
+    /**
+     * {@return a supplier of key-value stores that keep a timestamp with each value, as tables do}
+     *
+     * @param name the name of the store
+     * @since 0.7
+     */
+    public static KeyValueBytesStoreSupplier persistentTimestampedKeyValueStore(String name) {
+        return Suppliers.keyValue(name, Format.TIMESTAMPED);
+    }
+
+    /**
+     * {@return a supplier of plain window stores, as stream joins use}
+     *
+     * @param name the name of the store
+     * @param retention how long a window is kept after its start, in stream time
+     * @param windowSize the size of the windows
+     * @param retainDuplicates whether a put adds a value to its window instead of replacing it
+     * @throws IllegalArgumentException if a duration is negative or too long, or the windows outlast the retention
+     * @since 0.7
+     */
+    public static WindowBytesStoreSupplier persistentWindowStore(
+            String name, Duration retention, Duration windowSize, boolean retainDuplicates) {
+        return Suppliers.window(name, retention, windowSize, retainDuplicates, Format.PLAIN);
+    }
+
+    /**
+     * {@return a supplier of window stores that keep a timestamp with each value, as aggregations do}
+     *
+     * @param name the name of the store
+     * @param retention how long a window is kept after its start, in stream time
+     * @param windowSize the size of the windows
+     * @param retainDuplicates whether a put adds a value to its window instead of replacing it
+     * @throws IllegalArgumentException if a duration is negative or too long, or the windows outlast the retention
+     * @since 0.7
+     */
+    public static WindowBytesStoreSupplier persistentTimestampedWindowStore(
+            String name, Duration retention, Duration windowSize, boolean retainDuplicates) {
+        return Suppliers.window(name, retention, windowSize, retainDuplicates, Format.TIMESTAMPED);
+    }
+
+    /**
+     * {@return a supplier of session stores}
+     *
+     * @param name the name of the store
+     * @param retention how long a session is kept after its end, in stream time
+     * @throws IllegalArgumentException if the retention is negative or too long
+     * @since 0.7
+     */
+    public static SessionBytesStoreSupplier persistentSessionStore(String name, Duration retention) {
+        return Suppliers.session(name, retention, Format.PLAIN);
+    }
 
     /**
      * {@return a supplier of key-value stores}
@@ -42,13 +90,7 @@ public final class StaveStores {
      * @param format what the store keeps with each value
      */
     public static KeyValueBytesStoreSupplier keyValueStore(String name, DslStoreFormat format) {
-        Objects.requireNonNull(name, "name");
-        Layout layout = Layout.keyValue(format);
-        return switch (format) {
-            case PLAIN -> new KeyValueSupplier(name, () -> new StaveKeyValueStore(name, layout));
-            case TIMESTAMPED -> new KeyValueSupplier(name, () -> new StaveKeyValueStore.Timestamped(name, layout));
-            case HEADERS -> new KeyValueHeadersSupplier(name, () -> new StaveKeyValueStore.WithHeaders(name, layout));
-        };
+        return Suppliers.keyValue(name, format(format));
     }
 
     /**
@@ -64,21 +106,7 @@ public final class StaveStores {
      */
     public static WindowBytesStoreSupplier windowStore(
             String name, Duration retention, Duration windowSize, boolean retainDuplicates, DslStoreFormat format) {
-        Objects.requireNonNull(name, "name");
-        Layout layout = Layout.windows(format, millis(name, "retention", retention), retainDuplicates);
-        long size = millis(name, "window size", windowSize);
-        if (size > layout.retention()) {
-            throw new IllegalArgumentException("retention of store " + name + " must be at least its window size "
-                    + windowSize + ": " + retention);
-        }
-        return switch (format) {
-            case PLAIN -> new WindowSupplier(name, layout, size, () -> new StaveWindowStore(name, layout, size));
-            case TIMESTAMPED ->
-                new WindowSupplier(name, layout, size, () -> new StaveWindowStore.Timestamped(name, layout, size));
-            case HEADERS ->
-                new WindowHeadersSupplier(
-                        name, layout, size, () -> new StaveWindowStore.WithHeaders(name, layout, size));
-        };
+        return Suppliers.window(name, retention, windowSize, retainDuplicates, format(format));
     }
 
     /**
@@ -92,121 +120,10 @@ public final class StaveStores {
      * @throws IllegalArgumentException if the retention is negative or too long
      */
     public static SessionBytesStoreSupplier sessionStore(String name, Duration retention, DslStoreFormat format) {
-        Objects.requireNonNull(name, "name");
-        Layout layout = Layout.sessions(format, millis(name, "retention", retention));
-        return format == DslStoreFormat.HEADERS
-                ? new SessionHeadersSupplier(name, layout, () -> new StaveSessionStore.WithHeaders(name, layout))
-                : new SessionSupplier(name, layout, () -> new StaveSessionStore(name, layout));
+        return Suppliers.session(name, retention, format(format));
     }
 
-    private static long millis(String store, String what, Duration duration) {
-        Objects.requireNonNull(duration, what);
-        if (duration.isNegative() || duration.compareTo(Duration.ofMillis(Long.MAX_VALUE)) > 0) {
-            throw new IllegalArgumentException(
-                    what + " of store " + store + " must be from 0 to 2^63 - 1 milliseconds: " + duration);
-        }
-        return duration.toMillis();
-    }
-
-    private abstract static class NamedSupplier<S extends StateStore> implements StoreSupplier<S> {
-        private final String name;
-        private final Supplier<S> factory;
-
-        NamedSupplier(String name, Supplier<S> factory) {
-            this.name = name;
-            this.factory = factory;
-        }
-
-        @Override
-        public String name() {
-            return name;
-        }
-
-        @Override
-        public S get() {
-            return factory.get();
-        }
-
-        @Override
-        public String metricsScope() {
-            return METRICS_SCOPE;
-        }
-    }
-
-    private static class KeyValueSupplier extends NamedSupplier<KeyValueStore<Bytes, byte[]>>
-            implements KeyValueBytesStoreSupplier {
-        KeyValueSupplier(String name, Supplier<KeyValueStore<Bytes, byte[]>> factory) {
-            super(name, factory);
-        }
-    }
-
-    private static class WindowSupplier extends NamedSupplier<WindowStore<Bytes, byte[]>>
-            implements WindowBytesStoreSupplier {
-        private final Layout layout;
-        private final long windowSize;
-
-        WindowSupplier(String name, Layout layout, long windowSize, Supplier<WindowStore<Bytes, byte[]>> factory) {
-            super(name, factory);
-            this.layout = layout;
-            this.windowSize = windowSize;
-        }
-
-        @Override
-        public long segmentIntervalMs() {
-            return SEGMENT_INTERVAL;
-        }
-
-        @Override
-        public long windowSize() {
-            return windowSize;
-        }
-
-        @Override
-        public boolean retainDuplicates() {
-            return layout.duplicates();
-        }
-
-        @Override
-        public long retentionPeriod() {
-            return layout.retention();
-        }
-    }
-
-    private static class SessionSupplier extends NamedSupplier<SessionStore<Bytes, byte[]>>
-            implements SessionBytesStoreSupplier {
-        private final Layout layout;
-
-        SessionSupplier(String name, Layout layout, Supplier<SessionStore<Bytes, byte[]>> factory) {
-            super(name, factory);
-            this.layout = layout;
-        }
-
-        @Override
-        public long segmentIntervalMs() {
-            return SEGMENT_INTERVAL;
-        }
-
-        @Override
-        public long retentionPeriod() {
-            return layout.retention();
-        }
-    }
-
-    private static final class KeyValueHeadersSupplier extends KeyValueSupplier implements HeadersBytesStoreSupplier {
-        KeyValueHeadersSupplier(String name, Supplier<KeyValueStore<Bytes, byte[]>> factory) {
-            super(name, factory);
-        }
-    }
-
-    private static final class WindowHeadersSupplier extends WindowSupplier implements HeadersBytesStoreSupplier {
-        WindowHeadersSupplier(String name, Layout layout, long size, Supplier<WindowStore<Bytes, byte[]>> factory) {
-            super(name, layout, size, factory);
-        }
-    }
-
-    private static final class SessionHeadersSupplier extends SessionSupplier implements HeadersBytesStoreSupplier {
-        SessionHeadersSupplier(String name, Layout layout, Supplier<SessionStore<Bytes, byte[]>> factory) {
-            super(name, layout, factory);
-        }
+    private static Format format(DslStoreFormat format) {
+        return Format.valueOf(format.name());
     }
 }

@@ -5,27 +5,13 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.kstream.Windowed;
-import org.apache.kafka.streams.state.HeadersBytesStore;
 import org.apache.kafka.streams.state.KeyValueIterator;
-import org.apache.kafka.streams.state.TimestampedBytesStore;
 import org.apache.kafka.streams.state.WindowStore;
 import org.apache.kafka.streams.state.WindowStoreIterator;
 import org.jspecify.annotations.Nullable;
 
-/** A window store. The subclasses tell Kafka which format its values have. */
+/** A window store. */
 class StaveWindowStore extends TimedStore implements WindowStore<Bytes, byte[]> {
-
-    static class Timestamped extends StaveWindowStore implements TimestampedBytesStore {
-        Timestamped(String name, Layout layout, long windowSize) {
-            super(name, layout, windowSize);
-        }
-    }
-
-    static final class WithHeaders extends Timestamped implements HeadersBytesStore {
-        WithHeaders(String name, Layout layout, long windowSize) {
-            super(name, layout, windowSize);
-        }
-    }
 
     private static final class ValueScan extends TimedScan<Long> implements WindowStoreIterator<byte[]> {
         ValueScan(Storage storage, Supplier<Selection> selector, Layout layout) {

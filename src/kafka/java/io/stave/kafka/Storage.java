@@ -2,12 +2,16 @@ package io.stave.kafka;
 
 import io.stave.Batch;
 import io.stave.CorruptionException;
+import io.stave.Entry;
+import io.stave.Options;
+import io.stave.Range;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.WriteOptions;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -18,7 +22,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.errors.InvalidStateStoreException;
 import org.apache.kafka.streams.errors.ProcessorStateException;
 import org.apache.kafka.streams.processor.StateStore;
@@ -29,6 +32,7 @@ import org.apache.kafka.streams.query.PositionBound;
 import org.apache.kafka.streams.query.Query;
 import org.apache.kafka.streams.query.QueryConfig;
 import org.apache.kafka.streams.query.QueryResult;
+import org.apache.kafka.streams.state.internals.OffsetCheckpoint;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,12 +52,16 @@ final class Storage {
     /** Batches up to this size are not copied to temporary off-heap memory. */
     private static final int BATCH_BYTES = 128 * 1024;
 
+    /** Up to 4.2, Kafka commits a task after this many changelog records, so possibly never if it has no changelog. */
+    private static final int WRITES_PER_EXPIRY = 10_000;
+
     private final Stave stave;
     private final StoreFiles files;
     private final Layout layout;
+    private final Upgrades upgrades;
     private final StreamTime time;
     private final StateStoreContext context;
-    private final boolean exactlyOnce;
+    private final KafkaTask task;
     private final Runnable recordDropped;
     private final Position position = Position.emptyPosition();
     private final ReentrantLock lock = new ReentrantLock();
@@ -61,8 +69,11 @@ final class Storage {
 
     // Guarded by the lock.
     private final Set<Scan<?>> scansWithoutSnapshot = new HashSet<>();
-    private Checkpoint checkpoint;
-    private boolean written;
+    private final Checkpoint checkpoint;
+    private final Handover handover;
+    private byte[] savedCheckpoint;
+    private boolean saveBeforeWrite;
+    private long writes;
     private boolean uncommitted;
 
     private Storage(
@@ -71,27 +82,38 @@ final class Storage {
             Layout layout,
             StreamTime time,
             StateStoreContext context,
-            Runnable recordDropped) {
+            KafkaTask task) {
         this.stave = opened.stave();
         this.checkpoint = opened.checkpoint();
+        this.savedCheckpoint = checkpoint.encode();
+        this.upgrades = checkpoint.upgrades;
         this.files = files;
         this.layout = layout;
         this.time = time;
         this.context = context;
-        this.exactlyOnce = exactlyOnce(context);
-        this.recordDropped = recordDropped;
-        checkpoint.position().forEach((input, at) -> position.withComponent(input.topic(), input.partition(), at));
-        time.resume(checkpoint.streamTime());
+        this.task = task;
+        this.handover = new Handover(files, task);
+        this.recordDropped = layout.timed() ? KafkaInternals.droppedRecords(context) : () -> {};
+        checkpoint.position.forEach((input, at) -> position.withComponent(input.topic(), input.partition(), at));
+        time.setFloor(checkpoint.oldestLive);
     }
 
     static Storage open(String name, Layout layout, StateStoreContext context) {
-        StoreOpener.checkConfig(context.appConfigs());
+        Options options = StoreConfig.options(name, context.appConfigs());
         StoreFiles files = new StoreFiles(context.stateDir().toPath(), name);
         StreamTime time = new StreamTime(layout.retention());
-        Runnable recordDropped = layout.timed() ? KafkaInternals.droppedRecords(context) : () -> {};
+        KafkaTask task = new KafkaTask(name, context);
         try {
-            StoreOpener.Opened opened = StoreOpener.open(files, layout, time, exactlyOnce(context));
-            return new Storage(opened, files, layout, time, context, recordDropped);
+            StoreOpener.Opened opened =
+                    new StoreOpener(files, layout, task).open(layout.timed() ? options.clock(time) : options);
+            try {
+                Storage storage = new Storage(opened, files, layout, time, context, task);
+                storage.handover.start(storage);
+                return storage;
+            } catch (IOException | RuntimeException | LinkageError e) {
+                opened.stave().close();
+                throw e;
+            }
         } catch (CorruptionException e) {
             throw new ProcessorStateException(
                     "State store " + files.directory() + " is damaged. If it has a changelog, delete the directory to "
@@ -101,11 +123,6 @@ final class Storage {
             throw new ProcessorStateException(
                     "Cannot open state store " + files.directory() + ": " + e.getMessage(), e);
         }
-    }
-
-    private static boolean exactlyOnce(StateStoreContext context) {
-        Object guarantee = context.appConfigs().get(StreamsConfig.PROCESSING_GUARANTEE_CONFIG);
-        return String.valueOf(guarantee).trim().equals(StreamsConfig.EXACTLY_ONCE_V2);
     }
 
     // ---- reads
@@ -118,17 +135,32 @@ final class Storage {
         return position;
     }
 
-    long oldestScanned() {
-        return time.oldestScanned();
+    long oldestLive() {
+        return time.oldestLive();
+    }
+
+    /** Needs the lock. */
+    KeyShape keyShape() {
+        return checkpoint.keyShape;
     }
 
     byte @Nullable [] get(byte[] key) {
+        if (layout.timed() && layout.time(key) < time.oldestLive()) {
+            return null;
+        }
         try {
-            byte[] value = stave.get(key);
-            return layout.timed() && layout.time(key) < time.oldestLive() ? null : value;
+            if (!upgrades.any()) {
+                return stave.get(key);
+            }
+            Entry entry = stave.getEntry(key);
+            return entry == null ? null : value(entry);
         } catch (StaveException e) {
             throw translate(e);
         }
+    }
+
+    byte[] value(Entry entry) {
+        return upgrades.value(entry);
     }
 
     long size() {
@@ -171,8 +203,9 @@ final class Storage {
     /** Sets the value of a key, or deletes it if the value is null. */
     void put(byte[] key, byte @Nullable [] value) {
         runLocked(() -> {
+            handover.beforePut();
             beforeWrite();
-            if (admit(key)) {
+            if (admit(key, value)) {
                 write(key, value);
             } else if (value != null) {
                 recordDropped.run();
@@ -199,7 +232,7 @@ final class Storage {
     private void restore(ConsumerRecord<byte[], byte[]> record, Batch batch) {
         byte[] key = Layout.stored(record.key());
         byte[] value = record.value();
-        if (!admit(key)) {
+        if (!admit(key, value)) {
             return;
         }
         int length = key.length + (value == null ? 0 : value.length);
@@ -228,26 +261,57 @@ final class Storage {
         return layout.timed() ? StreamTime.expiry(layout.time(key)) : WriteOptions.defaults();
     }
 
-    /** Advances the stream time to a key that is being written, and returns whether it is within the retention. */
-    private boolean admit(byte[] key) {
+    /** Advances the stream time to a key, and prepares its write. Returns false if the key has expired. */
+    private boolean admit(byte[] key, byte @Nullable [] value) {
         if (!layout.timed()) {
             return true;
         }
         long keyTime = layout.time(key);
-        time.observe(keyTime);
-        if (exactlyOnce) {
+        boolean accepted = time.observe(keyTime);
+        if (task.exactlyOnce()) {
             // Kafka does not commit a running store under exactly-once, and a crash discards it.
             time.releaseExpired();
+        } else if (!KafkaRelease.STORES_KEEP_OFFSETS && task.changelog() == null && writes % WRITES_PER_EXPIRY == 0) {
+            expire();
         }
-        return keyTime >= time.oldestLive();
+        if (!accepted || value == null) {
+            return keyTime >= time.oldestLive();
+        }
+        if (keyTime < time.oldestLive()) {
+            removeFloor();
+        }
+        KeyShape shape = checkpoint.keyShape.with(key, layout);
+        if (shape.minLength() != checkpoint.keyShape.minLength()
+                || shape.lastZero() != checkpoint.keyShape.lastZero()) {
+            checkpoint.keyShape = shape;
+            save();
+        }
+        return true;
+    }
+
+    /** Deletes what expired in earlier runs, so that it does not reappear next to a write of the same age. */
+    private void removeFloor() {
+        long floor = time.oldestLive();
+        try (Range.Cursor<byte[]> keys = Layout.data(stave).keys()) {
+            for (byte[] key : keys) {
+                if (layout.time(key) < floor) {
+                    stave.delete(key);
+                }
+            }
+        }
+        // The scan has not seen what is behind the clock.
+        checkpoint.oldestLive = time.millis();
+        save();
+        time.setFloor(0);
     }
 
     private void beforeWrite() {
         snapshotScans();
-        if (checkpoint.clean()) {
-            save(checkpoint.withClean(false));
+        if (checkpoint.clean || saveBeforeWrite) {
+            checkpoint.clean = false;
+            save();
         }
-        written = true;
+        writes++;
         uncommitted = true;
     }
 
@@ -264,27 +328,47 @@ final class Storage {
 
     @Nullable
     Long committedOffset(TopicPartition changelog) {
-        return locked(() -> checkpoint.offsets()).get(changelog);
+        return locked(() -> {
+            Long offset = checkpoint.offsets.get(changelog);
+            // Under exactly-once, Kafka would answer null by deleting the task's directory, with RocksDB's copy.
+            boolean protect = offset == null && handover.pending() && task.exactlyOnce() && !task.global();
+            return protect ? Long.valueOf(OffsetCheckpoint.OFFSET_UNKNOWN) : offset;
+        });
+    }
+
+    Map<TopicPartition, Long> committedOffsets() {
+        return locked(() -> checkpoint.offsets);
     }
 
     void commit(Map<TopicPartition, Long> offsets) {
         runLocked(() -> {
+            handover.beforeCommit();
             Map<TopicPartition, Long> inputs = new HashMap<>();
             for (String topic : position.getTopics()) {
                 position.getPartitionPositions(topic)
                         .forEach((partition, offset) -> inputs.put(new TopicPartition(topic, partition), offset));
             }
-            Checkpoint next = new Checkpoint(layout.id(), checkpoint.clean(), time.latest(), covered(offsets), inputs);
-            if (next.logged() && !checkpoint.logged()) {
-                discardRocksDb();
-            }
-            save(next);
-            uncommitted = false;
+            checkpoint.position = inputs;
+            checkpoint.offsets = covered(offsets);
             if (layout.timed()) {
-                snapshotScans();
-                time.releaseExpired();
+                expire();
+            } else {
+                save();
             }
+            uncommitted = false;
         });
+    }
+
+    /** Saves the checkpoint with the oldest live time, and then lets Stave discard what is older. */
+    private void expire() {
+        checkpoint.oldestLive = time.oldestLive();
+        save();
+        snapshotScans();
+        time.releaseExpired();
+    }
+
+    void sync() {
+        runLocked(stave::sync);
     }
 
     /**
@@ -295,8 +379,8 @@ final class Storage {
     private Map<TopicPartition, Long> covered(Map<TopicPartition, Long> offsets) {
         Map<TopicPartition, Long> covered = new HashMap<>();
         offsets.forEach((changelog, offset) -> {
-            Long known = checkpoint.offsets().get(changelog);
-            if (offset != null && (written || offset < 0)) {
+            Long known = checkpoint.offsets.get(changelog);
+            if (offset != null && (writes > 0 || offset < 0)) {
                 covered.put(changelog, offset);
             } else if (offset != null && known != null) {
                 covered.put(changelog, Math.min(offset, known));
@@ -305,20 +389,15 @@ final class Storage {
         return covered;
     }
 
-    /** A switch back would otherwise resume from that state, although the changelog may have lost deletes since. */
-    private void discardRocksDb() {
-        try {
-            files.discardRocksDb();
-        } catch (IOException e) {
-            throw new ProcessorStateException("Cannot delete the RocksDB state next to " + files.directory(), e);
+    /** Writes the checkpoint if it has changed. If that fails, no data is written until it has succeeded. */
+    private void save() {
+        byte[] encoded = checkpoint.encode();
+        if (!Arrays.equals(encoded, savedCheckpoint)) {
+            saveBeforeWrite = true;
+            stave.put(Layout.checkpointKey(), encoded);
+            savedCheckpoint = encoded;
         }
-    }
-
-    private void save(Checkpoint next) {
-        if (!next.equals(checkpoint)) {
-            stave.put(Layout.checkpointKey(), next.encode());
-            checkpoint = next;
-        }
+        saveBeforeWrite = false;
     }
 
     /** Closes the store and its scans. Idempotent. */
@@ -326,7 +405,8 @@ final class Storage {
         lock.lock();
         try (stave) {
             if (open && !uncommitted) {
-                save(checkpoint.withClean(true));
+                checkpoint.clean = true;
+                save();
             }
         } catch (StaveException e) {
             throw translate(e);

@@ -7,6 +7,8 @@ import java.nio.file.StandardCopyOption;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The files of one state store in its task's directory: Stave's, and those that RocksDB may have left.
@@ -17,9 +19,11 @@ import java.util.stream.Stream;
  * rocksdb/NAME      a key-value store of RocksDB
  * NAME              a window or session store of RocksDB
  * NAME.position     RocksDB's position, up to Kafka 4.2
+ * DIRECTORY@old     a store that was replaced, and had no changelog to be restored from
  * </pre>
  */
 final class StoreFiles {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreFiles.class);
     private static final String ROCKS_DB = "rocksdb";
 
     private final Path task;
@@ -30,6 +34,10 @@ final class StoreFiles {
         this.name = name;
     }
 
+    String name() {
+        return name;
+    }
+
     Path directory() {
         return task.resolve(name + "@stave");
     }
@@ -38,10 +46,10 @@ final class StoreFiles {
         return rocksDb().stream().anyMatch(Files::isDirectory);
     }
 
-    void discardRocksDb() throws IOException {
+    void removeRocksDb(boolean restorable) throws IOException {
         Files.deleteIfExists(task.resolve(name + ".position"));
         for (Path directory : rocksDb()) {
-            discard(directory);
+            remove(directory, restorable);
         }
     }
 
@@ -50,8 +58,21 @@ final class StoreFiles {
         return name.equals(ROCKS_DB) ? List.of(keyValue) : List.of(keyValue, task.resolve(name));
     }
 
+    /** Deletes a store if a changelog has its data, and otherwise sets it aside in place of the previous one. */
+    void remove(Path directory, boolean restorable) throws IOException {
+        if (restorable) {
+            discard(directory);
+        } else if (Files.isDirectory(directory)) {
+            Path old = directory.resolveSibling(directory.getFileName() + "@old");
+            discard(old);
+            Files.move(directory, old, StandardCopyOption.ATOMIC_MOVE);
+            KafkaInternals.syncDirectory(directory.resolveSibling(""));
+            LOG.warn("The previous state of store {} is not in a changelog, and has been moved to {}", name, old);
+        }
+    }
+
     /** Renames a directory before deleting it, so that a crash cannot leave part of a store under its name. */
-    void discard(Path directory) throws IOException {
+    private void discard(Path directory) throws IOException {
         if (Files.isDirectory(directory)) {
             Files.move(directory, discarded(), StandardCopyOption.ATOMIC_MOVE);
             KafkaInternals.syncDirectory(task);

@@ -1,97 +1,113 @@
 package io.stave.kafka;
 
-import io.stave.Durability;
 import io.stave.Options;
+import io.stave.Range;
 import io.stave.Stave;
 import java.io.IOException;
-import java.util.Map;
-import java.util.regex.Pattern;
-import org.apache.kafka.common.config.ConfigException;
-import org.apache.kafka.streams.StreamsConfig;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens the Stave store of a state store, and discards it if it cannot be trusted. A discarded store has no changelog
- * offset, so Kafka restores it from the beginning.
+ * Opens the Stave store of a state store, upgrades it, and replaces it with an empty one if it cannot be trusted. An
+ * empty store has no changelog offset, so Kafka restores it from the beginning.
  */
 final class StoreOpener {
     private static final Logger LOG = LoggerFactory.getLogger(StoreOpener.class);
 
-    /** The releases that keep changelog offsets in a file rather than in the stores. */
-    private static final Pattern BEFORE_4_3 = Pattern.compile("[0-3]\\..*|4\\.[0-2]");
-
     /** An open store and its checkpoint. */
     record Opened(Stave stave, Checkpoint checkpoint) {}
 
-    private StoreOpener() {}
+    private final StoreFiles files;
+    private final Layout layout;
+    private final boolean exactlyOnce;
+    private final boolean logged;
 
-    /** Rejects the settings with which Kafka would rely on behavior that these stores lack. */
-    static void checkConfig(Map<String, Object> config) {
-        Object transactional = config.get(StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG);
-        if (Boolean.parseBoolean(String.valueOf(transactional).trim())) {
-            throw new ConfigException(
-                    StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG,
-                    transactional,
-                    "Stave's state stores are not transactional; remove this setting or use RocksDB");
-        }
-        // Kafka would write Stave's offsets to that file, and after a switch back apply them to an empty RocksDB.
-        Object from = config.get(StreamsConfig.UPGRADE_FROM_CONFIG);
-        if (BEFORE_4_3.matcher(String.valueOf(from).trim()).matches()) {
-            throw new ConfigException(
-                    StreamsConfig.UPGRADE_FROM_CONFIG,
-                    from,
-                    "finish the upgrade of Kafka Streams and remove this setting before switching to Stave");
-        }
+    StoreOpener(StoreFiles files, Layout layout, KafkaTask task) {
+        this.files = files;
+        this.layout = layout;
+        this.exactlyOnce = task.exactlyOnce();
+        this.logged = task.changelog() != null;
     }
 
-    static Opened open(StoreFiles files, Layout layout, StreamTime clock, boolean exactlyOnce) throws IOException {
-        // An iterator may stay open while every key is overwritten, as it may with RocksDB.
-        Options options = Options.defaults().durability(Durability.OS).snapshotBytes(Long.MAX_VALUE);
-        if (layout.timed()) {
-            options = options.clock(clock);
-        }
+    Opened open(Options options) throws IOException {
         files.deleteDiscarded();
         if (files.hasRocksDb()) {
             LOG.warn(
-                    "Ignoring the RocksDB state next to {}. The store is restored from its changelog, if it has one",
-                    files.directory());
+                    "Ignoring the RocksDB state next to {}. The store {}",
+                    files.directory(),
+                    logged ? "is restored from its changelog" : "has no changelog to be restored from");
         }
         Stave stave = Stave.open(files.directory(), options);
+        boolean onlyCopy;
         try {
             byte[] stored = stave.get(Layout.checkpointKey());
-            Checkpoint checkpoint = stored == null ? Checkpoint.empty(layout) : Checkpoint.decode(stored);
-            String reason = reasonToDiscard(checkpoint, files, layout, exactlyOnce);
+            if (stored == null) {
+                return new Opened(stave, new Checkpoint(layout.id()));
+            }
+            Checkpoint checkpoint = Checkpoint.decode(stored, layout.retention());
+            String reason = reasonToDiscard(checkpoint);
             if (reason == null) {
+                upgrade(stave, checkpoint, stored);
                 return new Opened(stave, checkpoint);
             }
-            LOG.warn("Discarding the state in {}: {}", files.directory(), reason);
+            boolean hasData = stave.stats().keys() > 1;
+            if (hasData) {
+                LOG.warn("Discarding the state in {}: {}", files.directory(), reason);
+            }
+            onlyCopy = hasData && !restorable(checkpoint);
         } catch (IOException | RuntimeException e) {
             stave.close();
             throw e;
         }
         stave.close();
-        files.discard(files.directory());
-        return new Opened(Stave.open(files.directory(), options), Checkpoint.empty(layout));
+        files.remove(files.directory(), !onlyCopy);
+        return new Opened(Stave.open(files.directory(), options), new Checkpoint(layout.id()));
     }
 
-    private static @Nullable String reasonToDiscard(
-            Checkpoint checkpoint, StoreFiles files, Layout layout, boolean exactlyOnce) throws IOException {
-        if (exactlyOnce && !checkpoint.clean()) {
+    /** A store that had no changelog in its last run, or has none now, holds the only copy of its data. */
+    private boolean restorable(Checkpoint checkpoint) {
+        return logged && (!checkpoint.offsets.isEmpty() || !checkpoint.clean);
+    }
+
+    private @Nullable String reasonToDiscard(Checkpoint checkpoint) throws IOException {
+        if (exactlyOnce && !checkpoint.clean) {
             return "it may contain writes of an aborted transaction";
         }
-        // RocksDB's state is deleted before offsets are committed. The changelog may have lost its tombstones since.
-        if (checkpoint.logged() && files.hasRocksDb()) {
-            return "the store has run on RocksDB since";
+        // The handover removes RocksDB's copy, but release 0.6 left it next to a store without a changelog.
+        if (files.hasRocksDb() && (logged || !checkpoint.offsets.isEmpty() || !checkpoint.version1)) {
+            return "the store has run on RocksDB since, or the switch from it was interrupted";
         }
-        if (checkpoint.layout().equals(layout.id())) {
+        if (layout.readableFormat(checkpoint.layout) != null) {
             return null;
         }
-        String mismatch = "it has the format " + checkpoint.layout() + ", expected " + layout.id();
-        if (!checkpoint.logged()) {
+        String mismatch = "it has the format " + checkpoint.layout + ", expected " + layout.id();
+        if (!logged || checkpoint.offsets.isEmpty()) {
             throw new IOException(mismatch + ". Use the previous format, or delete the directory to lose its data");
         }
         return mismatch;
+    }
+
+    private void upgrade(Stave stave, Checkpoint checkpoint, byte[] stored) throws IOException {
+        Format previous = layout.readableFormat(checkpoint.layout);
+        boolean newFormat = previous != null && previous != layout.format();
+        if (previous != null && newFormat) {
+            LOG.info("Upgrading {} from the format {} to {}", files.directory(), checkpoint.layout, layout.id());
+            // This write changes nothing, but has a higher version than all data.
+            long version = stave.put(Layout.checkpointKey(), stored);
+            checkpoint.upgrades = checkpoint.upgrades.with(previous, layout, version);
+            checkpoint.layout = layout.id();
+        }
+        if (checkpoint.version1) {
+            files.removeRocksDb(false);
+            if (layout.timed()) {
+                try (Range.Cursor<byte[]> keys = Layout.data(stave).keys()) {
+                    keys.forEachRemaining(key -> checkpoint.keyShape = checkpoint.keyShape.with(key, layout));
+                }
+            }
+        }
+        if (newFormat || checkpoint.version1) {
+            stave.put(Layout.checkpointKey(), checkpoint.encode());
+        }
     }
 }

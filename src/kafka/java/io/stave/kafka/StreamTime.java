@@ -11,16 +11,16 @@ import java.time.InstantSource;
  * The stored expiries thus do not depend on the retention, which may change between runs. The clock may lag behind
  * {@link #oldestLive()}, by which readers filter.
  *
- * <p>After an open, the time starts again with the first write, as with RocksDB. Kafka's aggregations and joins forget
- * their own time too, and would silently compute from nothing if the store dropped what they accept. Until that write,
- * the time of the previous run hides expired entries from scans.
+ * <p>After an open, the time starts again with the first write, as with RocksDB, so a restart ends the effect of a
+ * timestamp far in the future. What had expired in earlier runs is below the <i>floor</i>, and stays hidden. Before a
+ * write below the floor, the store deletes those entries and removes the floor.
  *
  * <p>Only the holder of the store's lock modifies it.
  */
 final class StreamTime implements InstantSource {
     private final long retention;
-    private volatile long observed = -1;
-    private volatile long previousRun = -1;
+    private volatile long oldestAccepted;
+    private volatile long floor;
     private volatile long oldestKept;
 
     StreamTime(long retention) {
@@ -31,39 +31,32 @@ final class StreamTime implements InstantSource {
         return WriteOptions.defaults().expiry(time == Long.MAX_VALUE ? null : Instant.ofEpochMilli(time + 1));
     }
 
-    /** The highest time written in this run or, if there is none, in the previous one. */
-    long latest() {
-        return Math.max(observed, previousRun);
-    }
-
-    void resume(long latest) {
-        previousRun = latest;
-    }
-
-    void observe(long time) {
-        previousRun = -1;
-        if (time > observed) {
-            observed = time;
-        }
-    }
-
-    /** The oldest time that is within the retention. */
-    long oldestLive() {
-        return oldestAt(observed);
-    }
-
-    /** The oldest time that scans return. */
-    long oldestScanned() {
-        return oldestAt(latest());
-    }
-
-    private long oldestAt(long now) {
+    /** Returns the oldest time that is within the retention at a given stream time. */
+    static long oldestAt(long now, long retention) {
         return now < retention ? 0 : Math.min(now - retention, Long.MAX_VALUE - 1) + 1;
     }
 
-    /** Lets Stave discard the entries that are beyond the retention. */
+    void setFloor(long floor) {
+        this.floor = floor;
+    }
+
+    /** Advances the time to a write, and returns whether that is within the retention. */
+    boolean observe(long time) {
+        long oldest = oldestAt(time, retention);
+        if (oldest > oldestAccepted) {
+            oldestAccepted = oldest;
+        }
+        return time >= oldestAccepted;
+    }
+
+    /** The oldest time that reads return. */
+    long oldestLive() {
+        return Math.max(oldestAccepted, floor);
+    }
+
+    /** Lets Stave discard the entries that are beyond the retention in this run. */
     void releaseExpired() {
-        oldestKept = oldestLive();
+        oldestKept = oldestAccepted;
     }
 
     @Override

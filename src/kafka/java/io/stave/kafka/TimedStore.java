@@ -8,7 +8,10 @@ import org.apache.kafka.common.utils.Bytes;
 import org.jspecify.annotations.Nullable;
 
 /** A store whose keys have a time: a window's start or a session's end. */
-abstract class TimedStore extends AbstractStore implements KafkaInternals.HasRetention {
+abstract class TimedStore extends AbstractStore {
+
+    /** Above all times in a store whose keys are {@linkplain KeyShape contiguous}: its first byte is 1. */
+    private static final long END_OF_KEY = 1L << 56;
 
     /** As with RocksDB's window and session stores, it starts at the first read and ends when it is closed. */
     static class TimedScan<K> extends Scan<K> {
@@ -26,7 +29,7 @@ abstract class TimedStore extends AbstractStore implements KafkaInternals.HasRet
         super(name, layout);
     }
 
-    @Override
+    /** Implements {@link KafkaInternals.HasRetention} for the subclasses that declare it. */
     public final long retentionPeriod() {
         return layout.retention();
     }
@@ -39,23 +42,40 @@ abstract class TimedStore extends AbstractStore implements KafkaInternals.HasRet
             long maxTime,
             boolean forward,
             Predicate<byte[]> filter) {
-        long oldest = Math.max(minTime, storage().oldestScanned());
+        Storage storage = storage();
+        long oldestLive = storage.oldestLive();
+        long oldest = Math.max(minTime, oldestLive);
         if (oldest > maxTime || reversed(from, to)) {
             return Selection.NOTHING;
         }
-        byte[] lower;
-        byte[] upper;
-        if (from != null && from.equals(to)) {
-            lower = Layout.timeBound(from.get(), oldest);
-            upper = Layout.timeBound(from.get(), maxTime + 1);
-        } else {
-            lower = Layout.stored(from == null ? new byte[0] : from.get());
-            upper = to == null ? null : Layout.above(to.get(), maxTime);
-        }
-        // Keys have no terminator, so the entries of keys that extend one another are interleaved.
-        return new Selection(lower, upper, forward, stored -> {
+        // Keys have no terminator, so the entries of keys that extend one another may be interleaved.
+        Predicate<byte[]> matches = stored -> {
             long time = layout.time(stored);
             return time >= oldest && time <= maxTime && layout.keyWithin(stored, from, to) && filter.test(stored);
-        });
+        };
+        if (from != null && from.equals(to)) {
+            byte[] lower = Layout.timeBound(from.get(), oldest);
+            return new Selection(lower, Layout.timeBound(from.get(), maxTime + 1), forward, matches, null);
+        }
+        Scan.Skipper skipper = null;
+        if (oldest > oldestLive || maxTime < Long.MAX_VALUE) {
+            boolean contiguous = storage.keyShape().contiguous();
+            skipper = (first, last) -> contiguous ? skip(first, last, oldest, maxTime, forward) : null;
+        }
+        byte[] lower = Layout.stored(from == null ? new byte[0] : from.get());
+        return new Selection(lower, to == null ? null : Layout.above(to.get(), maxTime), forward, matches, skipper);
+    }
+
+    /** Skips to the selected times of a key, or to its end. A seek pays only if the key has many entries. */
+    private byte @Nullable [] skip(byte[] first, byte[] last, long minTime, long maxTime, boolean forward) {
+        Bytes key = layout.key(last);
+        long time = layout.time(last);
+        if (!key.equals(layout.key(first)) || (time >= minTime && time <= maxTime)) {
+            return null;
+        }
+        if (forward) {
+            return Layout.timeBound(key.get(), time < minTime ? Math.min(minTime, END_OF_KEY) : END_OF_KEY);
+        }
+        return Layout.timeBound(key.get(), time > maxTime ? maxTime + 1 : 0);
     }
 }

@@ -1,6 +1,6 @@
 /**
- * State stores for Kafka Streams 4.4. {@link io.stave.kafka.StaveStoreSuppliers} moves all stores of the DSL to Stave,
- * and {@link io.stave.kafka.StaveStores} supplies individual ones.
+ * State stores for Kafka Streams 3.9 to 4.4. {@link io.stave.kafka.StaveStoreSuppliers} moves all stores of the DSL to
+ * Stave, and {@link io.stave.kafka.StaveStores} supplies individual ones.
  *
  * @since 0.6
  */

@@ -1,9 +1,9 @@
 package io.stave.kafka;
 
+import static io.stave.kafka.SampleApplication.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,8 +14,6 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -99,12 +97,18 @@ class BrokerTest {
         KafkaStreams first = start(SUBJECT, "first", true);
         assertTrue(restored.get() > 0, "the killed instance's state is restored");
 
+        List<Path> rocksDb = new ArrayList<>();
+        for (int task = 0; task < PARTITIONS; task++) {
+            rocksDb.add(Files.createDirectories(directory.resolve("second/subject/0_" + task + "/rocksdb/counts")));
+        }
         KafkaStreams second = process(start(SUBJECT, "second", true));
         await("the second instance has caught up", () -> {
             Map<Integer, LagInfo> lags = second.allLocalStorePartitionLags().getOrDefault("counts", Map.of());
             // The end of a changelog is a transaction marker.
             return lags.size() == PARTITIONS && lags.values().stream().allMatch(lag -> lag.offsetLag() <= 1);
         });
+        await("standby tasks have deleted RocksDB's copies", () -> rocksDb.stream()
+                .allMatch(Files::notExists));
         stop(first);
         process(second);
         assertQueriesSeeAllInput(second);
@@ -153,36 +157,17 @@ class BrokerTest {
 
     /** The process has no RocksDB on its class path. */
     private void killInTransaction(String lastValue) throws Exception {
-        String classPath = String.join(
-                File.pathSeparator,
-                Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
-                        .filter(jar -> !jar.contains("rocksdbjni"))
-                        .toList());
-        Path log = directory.resolve("killed.log");
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-XX:+UseSerialGC",
-                        "-cp",
-                        classPath,
-                        SampleApplication.class.getName(),
+        String output = ChildJvm.current()
+                .without("rocksdbjni.*")
+                .run(
+                        directory,
+                        137,
+                        SampleApplication.class,
                         SUBJECT,
                         directory.resolve("first").toString(),
                         broker.address(),
-                        lastValue)
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
-                .start();
-        try {
-            boolean exited = process.waitFor(2, TimeUnit.MINUTES);
-            String output = Files.readString(log);
-            assertTrue(
-                    exited && output.contains(SampleApplication.READY) && output.contains(SampleApplication.HALTING),
-                    output);
-            assertEquals(137, process.exitValue());
-        } finally {
-            process.destroyForcibly().waitFor();
-        }
+                        lastValue);
+        assertTrue(output.contains(SampleApplication.READY) && output.contains(SampleApplication.HALTING), output);
     }
 
     private void assertQueriesSeeAllInput(KafkaStreams streams) throws Exception {
@@ -259,13 +244,5 @@ class BrokerTest {
 
     private Map<String, Object> clientConfig() {
         return new HashMap<>(Map.of(StreamsConfig.BOOTSTRAP_SERVERS_CONFIG, broker.address()));
-    }
-
-    private static void await(String what, Callable<Boolean> condition) throws Exception {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
-        while (!condition.call()) {
-            assertTrue(System.nanoTime() < deadline, "timed out until " + what);
-            Thread.sleep(50);
-        }
     }
 }

@@ -35,17 +35,20 @@ class PageTest {
         Matcher example = Pattern.compile("(?s)```java\n(.*?)```").matcher(Files.readString(PAGE));
         assertTrue(example.find());
         Path source = Files.writeString(directory.resolve("Visits.java"), example.group(1));
+        assertTrue(example.find());
+        Path setter = Files.writeString(directory.resolve("StoreOptions.java"), example.group(1));
         String classPath = System.getProperty("java.class.path");
         assertEquals(
                 0,
                 ToolProvider.getSystemJavaCompiler()
-                        .run(null, null, null, "-proc:none", "-cp", classPath, source.toString()));
+                        .run(null, null, null, "-proc:none", "-cp", classPath, source.toString(), setter.toString()));
 
         try (URLClassLoader loader = new URLClassLoader(
                 new URL[] {directory.toUri().toURL()}, getClass().getClassLoader())) {
             Class<?> visits = loader.loadClass("Visits");
             Properties config = (Properties) visits.getMethod("config").invoke(null);
             config.put(StreamsConfig.STATE_DIR_CONFIG, directory.toString());
+            config.put("stave.config.setter", loader.loadClass("StoreOptions"));
             try (TopologyTestDriver driver = new TopologyTestDriver(
                     (Topology) visits.getMethod("topology").invoke(null), config)) {
                 TestInputTopic<String, String> input =

@@ -11,6 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.stave.Options;
 import io.stave.Stave;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -111,6 +113,32 @@ class ReleasedAdapterTest {
             } else {
                 assertEquals(CHANGELOG_OFFSET, store.committedOffset(CHANGELOG));
                 assertEquals(entries(sample, false), sample.entries(store));
+            }
+        }
+    }
+
+    /** Release 0.6 left RocksDB's copy next to such a store, which therefore does not mean that RocksDB ran later. */
+    @Test
+    void storeOfRelease06WithoutAChangelogIsKeptNextToRocksDb() throws IOException {
+        ByteArrayOutputStream version1 = new ByteArrayOutputStream();
+        try (DataOutputStream out = new DataOutputStream(version1);
+                Stave stave = Stave.open(directory.resolve("store@stave"))) {
+            out.writeByte(1);
+            out.writeUTF("window/PLAIN");
+            out.writeBoolean(true);
+            out.writeLong(-1);
+            out.writeInt(0);
+            out.writeInt(0);
+            stave.put(Layout.checkpointKey(), version1.toByteArray());
+            stave.put(Layout.window(TestTask.key("a"), 1, 0), TestTask.bytes("a"));
+            stave.put(Layout.window(TestTask.key("a\0"), 1, 0), TestTask.bytes("b"));
+        }
+        Files.createDirectories(directory.resolve("store"));
+        for (int run = 0; run < 2; run++) {
+            try (TestTask task = new TestTask(directory)) {
+                StaveWindowStore store = (StaveWindowStore) task.windows("store", 100);
+                assertEquals(List.of("b", "a"), TestTask.values(store.all()));
+                assertFalse(store.storage().keyShape().contiguous());
             }
         }
     }

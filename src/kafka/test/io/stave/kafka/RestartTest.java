@@ -1,7 +1,10 @@
 package io.stave.kafka;
 
+import static io.stave.kafka.TestTask.CHANGELOG;
+import static io.stave.kafka.TestTask.assertState;
 import static io.stave.kafka.TestTask.bytes;
 import static io.stave.kafka.TestTask.key;
+import static io.stave.kafka.TestTask.putAndCommit;
 import static io.stave.kafka.TestTask.values;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -10,31 +13,30 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Stave;
-import io.stave.kafka.Scan.Selection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.DslStoreFormat;
 import org.apache.kafka.streams.KeyValue;
-import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.errors.ProcessorStateException;
+import org.apache.kafka.streams.kstream.Windowed;
+import org.apache.kafka.streams.kstream.internals.SessionWindow;
 import org.apache.kafka.streams.processor.internals.ProcessorRecordContext;
 import org.apache.kafka.streams.query.Position;
 import org.apache.kafka.streams.state.KeyValueStore;
+import org.apache.kafka.streams.state.SessionStore;
 import org.apache.kafka.streams.state.Stores;
 import org.apache.kafka.streams.state.WindowBytesStoreSupplier;
 import org.apache.kafka.streams.state.WindowStore;
@@ -42,29 +44,13 @@ import org.apache.kafka.test.MockRecordCollector;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a store contains, and which offsets it reports, after a close, a crash or a switch of the store type. */
+/** What a store contains, and which offsets it reports, after a close or a crash. */
 class RestartTest {
-    private static final TopicPartition CHANGELOG = new TopicPartition("changelog", 0);
-
     @TempDir
     Path directory;
 
     @TempDir
     Path killed;
-
-    private static void putAndCommit(KeyValueStore<Bytes, byte[]> store, String key, long offset) {
-        store.put(key(key), bytes(key));
-        store.commit(Map.of(CHANGELOG, offset));
-    }
-
-    private static void assertState(KeyValueStore<Bytes, byte[]> store, Long offset, String... values) {
-        assertEquals(offset, store.committedOffset(CHANGELOG));
-        assertEquals(List.of(values), values(store.all()));
-    }
-
-    private static KeyValueStore<Bytes, byte[]> rocksDb(TestTask task) {
-        return task.open(Stores.persistentKeyValueStore("store").get());
-    }
 
     @Test
     void killKeepsTheCommittedOffsetAndItsData() throws IOException {
@@ -89,7 +75,7 @@ class RestartTest {
             }
             long written = task.metric("stave-disk-bytes");
             Set<Long> seen = new HashSet<>();
-            for (long lost = 0; lost <= 440; lost += 40) {
+            for (long lost = 0; lost <= 560; lost += 40) {
                 Path copy = task.killedCopy(killed.resolve("lost-" + lost));
                 try (Stream<Path> files = Files.walk(copy)) {
                     Path log = files.filter(file -> file.toString().endsWith(".seg"))
@@ -154,67 +140,49 @@ class RestartTest {
     }
 
     @Test
-    void everySwitchRestoresFromTheStartOfTheChangelog() {
-        for (int round = 0; round < 2; round++) {
-            try (TestTask task = new TestTask(directory)) {
-                KeyValueStore<Bytes, byte[]> store = rocksDb(task);
-                assertState(store, null);
-                putAndCommit(store, "rocksdb", 1);
+    void formatThatCannotBeUpgradedIsRestoredFromTheChangelogOrRefused() {
+        try (TestTask task = new TestTask(directory)) {
+            for (String name : List.of("logged", "no-longer-logged")) {
+                putAndCommit(
+                        task.open(StaveStores.persistentTimestampedKeyValueStore(name)
+                                .get()),
+                        "a",
+                        0);
             }
-            try (TestTask task = new TestTask(directory)) {
-                KeyValueStore<Bytes, byte[]> store = task.keyValues("store");
-                assertState(store, null);
-                putAndCommit(store, "stave", 2);
-            }
-        }
-    }
-
-    @Test
-    void rocksDbStateWithoutAChangelogIsKept() {
-        try (TestTask task = new TestTask(directory)) {
-            rocksDb(task).put(key("a"), bytes("only copy"));
-        }
-        try (TestTask task = new TestTask(directory)) {
-            KeyValueStore<Bytes, byte[]> store = task.keyValues("store");
-            store.put(key("b"), bytes("b"));
-            store.commit(Map.of());
-        }
-        try (TestTask task = new TestTask(directory)) {
-            assertState(rocksDb(task), null, "only copy");
-            assertState(task.keyValues("store"), null, "b");
-        }
-    }
-
-    @Test
-    void anotherFormatIsRestoredFromTheChangelogOrRefused() {
-        try (TestTask task = new TestTask(directory)) {
-            putAndCommit(task.keyValues("logged"), "a", 0);
             task.keyValues("unlogged").put(key("a"), bytes("a"));
         }
-        try (TestTask task = new TestTask(directory)) {
-            assertState(
-                    task.open(StaveStores.keyValueStore("logged", DslStoreFormat.TIMESTAMPED)
-                            .get()),
-                    null);
+        try (TestTask task = new TestTask(directory).withChangelog("logged")) {
+            assertState(task.keyValues("logged"), null);
+            assertThrows(ProcessorStateException.class, () -> task.keyValues("no-longer-logged"));
             Exception refused = assertThrows(ProcessorStateException.class, () -> task.windows("unlogged", 10));
             assertTrue(refused.getMessage().contains("key-value/PLAIN, expected window/PLAIN"), refused.getMessage());
             assertState(task.keyValues("unlogged"), null, "a");
         }
     }
 
+    /** Each run has a longer retention, and makes at most one write: on time, late, and far too late. */
     @Test
-    void expiredWindowsStayOutOfScansAfterARestart() {
+    void expiredWindowsStayGoneAfterRestarts() {
         try (TestTask task = new TestTask(directory)) {
             WindowStore<Bytes, byte[]> store = task.windows("store", 100);
-            store.put(key("a"), bytes("old"), 0);
-            store.put(key("a"), bytes("new"), 100);
+            store.put(key("old"), bytes("expired"), 500);
+            store.put(key("old"), bytes("expired"), 890);
+            store.put(key("a"), bytes("a"), 1000);
             store.commit(Map.of(CHANGELOG, 1L));
         }
-        for (int idleRun = 0; idleRun < 2; idleRun++) {
+        List<String> expected = new ArrayList<>(List.of("a"));
+        long retention = 100;
+        for (long time : new long[] {-1, 950, -1, 880, -1, 10, -1}) {
             try (TestTask task = new TestTask(directory)) {
-                WindowStore<Bytes, byte[]> store = task.windows("store", 100);
-                assertEquals(List.of("new"), values(store.all()));
+                WindowStore<Bytes, byte[]> store = task.windows("store", retention++);
+                if (time >= 0) {
+                    store.put(key("b" + expected.size()), bytes("at " + time), time);
+                    expected.add("at " + time);
+                }
                 store.commit(Map.of(CHANGELOG, 1L));
+                assertEquals(expected, values(store.all()));
+                assertNull(store.fetch(key("old"), 500));
+                assertNull(store.fetch(key("old"), 890));
             }
         }
     }
@@ -237,17 +205,19 @@ class RestartTest {
         }
     }
 
-    /** Kafka's aggregation accepts such a record, and would otherwise start the window's result again. */
+    /** Kafka's aggregation accepts such a record, because it forgets its stream time. */
     @Test
-    void lateRecordRightAfterARestartFindsItsWindow() {
+    void lateRecordRightAfterARestartFindsNoExpiredSession() {
+        SessionStore<Bytes, byte[]> store = StaveStores.persistentSessionStore("store", Duration.ofMillis(100))
+                .get();
         try (TestTask task = new TestTask(directory)) {
-            WindowStore<Bytes, byte[]> store = task.windows("store", 100);
-            store.put(key("a"), bytes("closed"), 0);
-            store.put(key("a"), bytes("open"), 100);
+            task.open(store).put(new Windowed<>(key("a"), new SessionWindow(0, 0)), bytes("expired"));
+            store.put(new Windowed<>(key("b"), new SessionWindow(100, 100)), bytes("open"));
             store.commit(Map.of(CHANGELOG, 1L));
-        }
-        try (TestTask task = new TestTask(directory)) {
-            assertArrayEquals(bytes("closed"), task.windows("store", 100).fetch(key("a"), 0));
+            store.close();
+            task.open(store);
+            assertEquals(List.of(), values(store.findSessions(key("a"), 0, 10)));
+            assertNull(store.fetchSession(key("a"), 0, 0));
         }
     }
 
@@ -279,9 +249,7 @@ class RestartTest {
         }
 
         private static boolean kept(StaveWindowStore store) {
-            Selection all = new Selection(Layout.stored(new byte[0]), null, true, stored -> true);
-            return values(new Scan<>(store.storage(), () -> all, store.layout::key))
-                    .contains("old");
+            return PortableTest.storedTimes(store.storage()).contains(0L);
         }
     }
 
@@ -325,32 +293,19 @@ class RestartTest {
     }
 
     @Test
-    void unsupportedSettingsAreRefusedByName() {
-        Map.<String, Object>of(
-                        StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG,
-                        "true",
-                        StreamsConfig.UPGRADE_FROM_CONFIG,
-                        "4.2")
-                .forEach((setting, value) -> {
-                    Map<String, Object> settings = new HashMap<>(TestTask.EXACTLY_ONCE);
-                    settings.put(setting, value);
-                    try (TestTask task = new TestTask(directory, settings)) {
-                        Exception refused = assertThrows(ConfigException.class, () -> task.keyValues("store"));
-                        assertTrue(refused.getMessage().contains(setting), refused.getMessage());
-                    }
-                });
-    }
-
-    @Test
     void malformedCheckpointIsAnError() throws IOException {
-        Checkpoint checkpoint = new Checkpoint("layout", true, 5, Map.of(CHANGELOG, 1L), Map.of(CHANGELOG, 2L));
+        Checkpoint checkpoint = new Checkpoint("layout");
+        checkpoint.oldestLive = 5;
+        checkpoint.offsets = Map.of(CHANGELOG, 1L);
+        checkpoint.position = Map.of(CHANGELOG, 2L);
+        checkpoint.upgrades = new Upgrades(3, 4);
         byte[] encoded = checkpoint.encode();
-        assertEquals(checkpoint, Checkpoint.decode(encoded));
+        assertArrayEquals(encoded, Checkpoint.decode(encoded, 1).encode());
         for (int length = 0; length < encoded.length; length++) {
             byte[] truncated = Arrays.copyOf(encoded, length);
-            assertThrows(IOException.class, () -> Checkpoint.decode(truncated));
+            assertThrows(IOException.class, () -> Checkpoint.decode(truncated, 1));
         }
         encoded[0]++;
-        assertThrows(IOException.class, () -> Checkpoint.decode(encoded));
+        assertThrows(IOException.class, () -> Checkpoint.decode(encoded, 1));
     }
 }

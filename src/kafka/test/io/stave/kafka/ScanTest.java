@@ -16,6 +16,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.kafka.common.header.internals.RecordHeaders;
@@ -160,7 +161,7 @@ class ScanTest {
             SessionStore<Bytes, byte[]> sessions =
                     task.open((cached ? sessionBuilder.withCachingEnabled() : sessionBuilder).build());
             TreeMap<Bytes, String> model = new TreeMap<>();
-            Layout layout = Layout.windows(DslStoreFormat.PLAIN, retention.toMillis(), false);
+            Layout layout = Layout.windows(Format.PLAIN, retention.toMillis(), false);
             long streamTime = 0;
             for (int step = 0; step < 400; step++) {
                 Bytes key = randomKey(random, alphabet, random.nextBoolean() ? 1 : maxLength);
@@ -190,6 +191,60 @@ class ScanTest {
                     assertEquals(expected, values(windows.backwardFetch(from, to, min, max)), "step " + step);
                 }
             }
+        }
+    }
+
+    /** Keys have enough windows to be skipped. Binary ones may interleave, which must turn skipping off. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void timeRangesOfAllKeysMatchAModelAcrossARestart(boolean binary) {
+        Random random = new Random(3);
+        TreeMap<Bytes, String> model = new TreeMap<>();
+        Layout layout = Layout.windows(Format.PLAIN, Long.MAX_VALUE, false);
+        for (int run = 0; run < 2; run++) {
+            try (TestTask task = new TestTask(directory)) {
+                WindowStore<Bytes, byte[]> store = task.windows("store", Long.MAX_VALUE);
+                for (int step = 0; run == 0 && step < 400; step++) {
+                    Bytes key = randomKey(random, binary ? new byte[] {0, 1} : bytes("ab"), 2);
+                    long time = random.nextInt(1000);
+                    store.put(key, bytes("v" + step), time);
+                    model.put(Bytes.wrap(Layout.window(key, time, 0)), "v" + step);
+                }
+                for (int query = 0; query < 30; query++) {
+                    long min = random.nextInt(1000);
+                    long max = min + random.nextInt(200);
+                    List<String> expected = matching(
+                            model, stored -> layout.time(stored.get()) >= min && layout.time(stored.get()) <= max);
+                    assertEquals(expected, values(store.fetchAll(min, max)));
+                    Collections.reverse(expected);
+                    assertEquals(expected, values(store.backwardFetchAll(min, max)));
+                }
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shortTimeRangeVisitsFewWindowsOfEachKey(boolean forward) {
+        try (TestTask task = new TestTask(directory)) {
+            StaveWindowStore store = (StaveWindowStore) task.windows("store", 1000);
+            for (int i = 0; i < 2000; i++) {
+                store.put(key("k" + i % 20), bytes("v"), i / 20);
+            }
+            AtomicInteger visited = new AtomicInteger();
+            Scan.Selection selection = store.select(null, null, 50, 50, forward, stored -> true);
+            Scan.Selection counted = new Scan.Selection(
+                    selection.from(),
+                    selection.to(),
+                    forward,
+                    stored ->
+                            visited.incrementAndGet() > 0 && selection.filter().test(stored),
+                    selection.skipper());
+            assertEquals(
+                    20,
+                    values(new Scan<>(store.storage(), () -> counted, store.layout::key))
+                            .size());
+            assertTrue(visited.get() < 400, "visited " + visited);
         }
     }
 

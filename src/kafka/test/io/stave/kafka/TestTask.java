@@ -1,6 +1,7 @@
 package io.stave.kafka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,8 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.metrics.Metrics;
-import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.internals.LogContext;
@@ -30,6 +31,7 @@ import org.apache.kafka.test.MockRecordCollector;
 
 /** A task of Kafka Streams without a broker: a state directory, a context, and the stores opened in it. */
 final class TestTask implements AutoCloseable {
+    static final TopicPartition CHANGELOG = new TopicPartition("changelog", 0);
     static final Map<String, Object> EXACTLY_ONCE =
             Map.of(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, StreamsConfig.EXACTLY_ONCE_V2);
 
@@ -43,7 +45,7 @@ final class TestTask implements AutoCloseable {
 
     TestTask(Path directory, Map<String, Object> settings) {
         this.directory = directory;
-        Properties config = config("test", directory);
+        Properties config = SampleApplication.config("test", directory);
         config.putAll(settings);
         StreamsMetricsImpl metrics = new MockStreamsMetrics(new Metrics());
         MockRecordCollector changelog = new MockRecordCollector();
@@ -60,15 +62,9 @@ final class TestTask implements AutoCloseable {
         context.setTime(0);
     }
 
-    /** Returns the settings of an application that never connects to its broker, unless the caller sets one. */
-    static Properties config(String application, Path stateDirectory) {
-        Properties config = new Properties();
-        config.put(StreamsConfig.APPLICATION_ID_CONFIG, application);
-        config.put(StreamsConfig.BOOTSTRAP_SERVERS_CONFIG, "127.0.0.1:1");
-        config.put(StreamsConfig.STATE_DIR_CONFIG, stateDirectory.toString());
-        config.put(StreamsConfig.DEFAULT_KEY_SERDE_CLASS_CONFIG, Serdes.StringSerde.class);
-        config.put(StreamsConfig.DEFAULT_VALUE_SERDE_CLASS_CONFIG, Serdes.StringSerde.class);
-        return config;
+    TestTask withChangelog(String store) {
+        context.addChangelogForStore(store, CHANGELOG.topic());
+        return this;
     }
 
     <S extends StateStore> S open(S store) {
@@ -108,6 +104,16 @@ final class TestTask implements AutoCloseable {
                 .map(metric -> ((Number) metric.getValue().metricValue()).longValue())
                 .findAny()
                 .orElse(-1L);
+    }
+
+    static void putAndCommit(KeyValueStore<Bytes, byte[]> store, String key, long offset) {
+        store.put(key(key), bytes(key));
+        store.commit(Map.of(CHANGELOG, offset));
+    }
+
+    static void assertState(KeyValueStore<Bytes, byte[]> store, Long offset, String... values) {
+        assertEquals(offset, store.committedOffset(CHANGELOG));
+        assertEquals(List.of(values), values(store.all()));
     }
 
     static Bytes key(String text) {

@@ -93,7 +93,7 @@ class TopologyTest {
     }
 
     private Properties config(boolean stave) {
-        Properties config = TestTask.config(stave ? "stave" : "rocksdb", directory);
+        Properties config = SampleApplication.config(stave ? "stave" : "rocksdb", directory);
         if (stave) {
             config.put(StreamsConfig.DSL_STORE_SUPPLIERS_CLASS_CONFIG, StaveStoreSuppliers.class);
         }

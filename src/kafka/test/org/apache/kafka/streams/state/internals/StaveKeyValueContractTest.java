@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.stave.kafka.StaveStores;
 import org.apache.kafka.common.serialization.Serde;
-import org.apache.kafka.streams.DslStoreFormat;
 import org.apache.kafka.streams.processor.StateStoreContext;
 import org.apache.kafka.streams.state.KeyValueIterator;
 import org.apache.kafka.streams.state.KeyValueStore;
@@ -21,9 +20,8 @@ class StaveKeyValueContractTest extends AbstractKeyValueStoreTest {
     @SuppressWarnings("unchecked")
     protected <K, V> KeyValueStore<K, V> createKeyValueStore(StateStoreContext context) {
         KeyValueStore<K, V> created = Stores.keyValueStoreBuilder(
-                        StaveStores.keyValueStore("my-store", DslStoreFormat.PLAIN),
-                        (Serde<K>) context.keySerde(),
-                        (Serde<V>) context.valueSerde())
+                        StaveStores.persistentKeyValueStore("my-store"), (Serde<K>) context.keySerde(), (Serde<V>)
+                                context.valueSerde())
                 .build();
         created.init(context, created);
         return created;

@@ -10,7 +10,6 @@ import java.util.List;
 import org.apache.kafka.common.serialization.Serde;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.utils.Bytes;
-import org.apache.kafka.streams.DslStoreFormat;
 import org.apache.kafka.streams.KeyValue;
 import org.apache.kafka.streams.kstream.Windowed;
 import org.apache.kafka.streams.kstream.internals.SessionWindow;
@@ -20,7 +19,6 @@ import org.apache.kafka.streams.state.SessionBytesStoreSupplier;
 import org.apache.kafka.streams.state.SessionStore;
 import org.apache.kafka.streams.state.Stores;
 import org.apache.kafka.test.MockRecordCollector;
-import org.apache.kafka.test.StreamsTestUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -37,8 +35,8 @@ class StaveSessionContractTest extends AbstractSessionBytesStoreTest {
     @Override
     <K, V> SessionStore<K, V> buildSessionStore(long retention, Serde<K> keys, Serde<V> values) {
         // Some tests open a second store without closing the first.
-        SessionBytesStoreSupplier supplier = StaveStores.sessionStore(
-                "sessions-" + built.size(), Duration.ofMillis(retention), DslStoreFormat.PLAIN);
+        SessionBytesStoreSupplier supplier =
+                StaveStores.persistentSessionStore("sessions-" + built.size(), Duration.ofMillis(retention));
         SessionStore<K, V> store =
                 Stores.sessionStoreBuilder(supplier, keys, values).build();
         built.add(store);
@@ -66,7 +64,11 @@ class StaveSessionContractTest extends AbstractSessionBytesStoreTest {
         SessionStore<String, Long> restored = buildSessionStore(RETENTION_PERIOD, Serdes.String(), Serdes.Long());
         restored.init(context, restored);
         context.restore(restored.name(), changelog);
-        assertEquals(sessions, StreamsTestUtils.toListAndCloseIterator(restored.fetch("a")));
+        List<KeyValue<Windowed<String>, Long>> found = new ArrayList<>();
+        try (KeyValueIterator<Windowed<String>, Long> all = restored.fetch("a")) {
+            all.forEachRemaining(found::add);
+        }
+        assertEquals(sessions, found);
     }
 
     @Test

@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.serialization.Serde;
-import org.apache.kafka.streams.DslStoreFormat;
 import org.apache.kafka.streams.kstream.Windowed;
 import org.apache.kafka.streams.processor.StateStore;
 import org.apache.kafka.streams.state.KeyValueIterator;
@@ -26,8 +25,8 @@ class StaveWindowContractTest extends AbstractWindowBytesStoreTest {
             long retention, long size, boolean duplicates, Serde<K> keys, Serde<V> values) {
         // Some tests open a second store without closing the first.
         String name = "windows-" + built.size();
-        WindowBytesStoreSupplier supplier = StaveStores.windowStore(
-                name, Duration.ofMillis(retention), Duration.ofMillis(size), duplicates, DslStoreFormat.PLAIN);
+        WindowBytesStoreSupplier supplier = StaveStores.persistentWindowStore(
+                name, Duration.ofMillis(retention), Duration.ofMillis(size), duplicates);
         WindowStore<K, V> store =
                 Stores.windowStoreBuilder(supplier, keys, values).build();
         built.add(store);

@@ -1,0 +1,68 @@
+package io.stave.kafka;
+
+import io.stave.Durability;
+import io.stave.Options;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.streams.StreamsConfig;
+
+/** Turns the application's settings into the options of a store. */
+final class StoreConfig {
+    private static final Pattern BEFORE_4_3 = Pattern.compile("[0-3]\\..*|4\\.[0-2]");
+
+    private StoreConfig() {}
+
+    static Options options(String store, Map<String, Object> config) {
+        check(config);
+        // An iterator may stay open while every key is overwritten, as it may with RocksDB.
+        Options defaults = Options.defaults().durability(Durability.OS).snapshotBytes(Long.MAX_VALUE);
+        Object setter = config.get(StaveConfigSetter.CONFIG);
+        if (setter == null) {
+            return defaults;
+        }
+        Options options = instantiate(setter).configure(store, defaults, config);
+        if (options == null) {
+            throw new ConfigException(StaveConfigSetter.CONFIG, setter, "it returned null for store " + store);
+        }
+        return options.createIfMissing(true);
+    }
+
+    private static StaveConfigSetter instantiate(Object setter) {
+        Class<?> type = (Class<?>) ConfigDef.parseType(StaveConfigSetter.CONFIG, setter, ConfigDef.Type.CLASS);
+        if (!StaveConfigSetter.class.isAssignableFrom(type)) {
+            throw new ConfigException(
+                    StaveConfigSetter.CONFIG, setter, "it does not implement " + StaveConfigSetter.class.getName());
+        }
+        try {
+            return type.asSubclass(StaveConfigSetter.class).getConstructor().newInstance();
+        } catch (ReflectiveOperationException e) {
+            ConfigException invalid = new ConfigException(
+                    StaveConfigSetter.CONFIG, setter, "cannot call its public constructor without arguments: " + e);
+            invalid.initCause(e);
+            throw invalid;
+        }
+    }
+
+    /** Rejects the settings with which Kafka would rely on behavior that these stores lack. */
+    private static void check(Map<String, Object> config) {
+        Object transactional = config.get(StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG);
+        if (Boolean.parseBoolean(String.valueOf(transactional).trim())) {
+            throw new ConfigException(
+                    StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG,
+                    transactional,
+                    "Stave's state stores are not transactional; remove this setting or use RocksDB");
+        }
+        // Kafka would write Stave's offsets to the offset file, and after a switch back apply them to an empty RocksDB.
+        Object from = config.get(StreamsConfig.UPGRADE_FROM_CONFIG);
+        if (KafkaRelease.STORES_KEEP_OFFSETS
+                && BEFORE_4_3.matcher(String.valueOf(from).trim()).matches()) {
+            throw new ConfigException(
+                    StreamsConfig.UPGRADE_FROM_CONFIG,
+                    from,
+                    "Stave's state stores keep their offsets without this setting. Remove it, or use RocksDB until the"
+                            + " upgrade of Kafka Streams is finished");
+        }
+    }
+}
