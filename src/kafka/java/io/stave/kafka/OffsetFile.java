@@ -97,8 +97,12 @@ final class OffsetFile extends OffsetCheckpoint {
         Map<TopicPartition, Long> stored = new HashMap<>(offsets);
         for (Member member : members.values()) {
             Map<TopicPartition, Long> own = member.select(offsets);
-            member.storage().commit(own);
             stored.keySet().removeAll(own.keySet());
+            if (!member.storage().isOpen()) {
+                // Kafka has reset the task, and may have deleted its directory.
+                continue;
+            }
+            member.storage().commit(own);
             stored.putAll(member.rocksDb());
             // Kafka rejects unknown topics in the file of the global stores.
             if (member.rocksDb().isEmpty() && !global()) {
