@@ -4,6 +4,7 @@ import io.stave.Entry;
 import io.stave.Range;
 import io.stave.ReadView;
 import io.stave.Snapshot;
+import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -38,6 +39,7 @@ class Scan<K> implements KafkaInternals.ManagedIterator<K> {
      * @param to the exclusive upper bound, or null
      * @param filter selects among the keys within the bounds
      * @param skipper set if the filter may reject most keys, whose values are then not read
+     * @param candidates if set, the only keys to look up, in order
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared or modified
     record Selection(
@@ -45,11 +47,12 @@ class Scan<K> implements KafkaInternals.ManagedIterator<K> {
             byte @Nullable [] to,
             boolean forward,
             Predicate<byte[]> filter,
-            @Nullable Skipper skipper) {
+            @Nullable Skipper skipper,
+            @Nullable List<byte[]> candidates) {
         static final Selection NOTHING = all(Layout.checkpointKey(), Layout.checkpointKey(), true);
 
         static Selection all(byte[] from, byte @Nullable [] to, boolean forward) {
-            return new Selection(from, to, forward, key -> true, null);
+            return new Selection(from, to, forward, key -> true, null, null);
         }
     }
 
@@ -64,6 +67,7 @@ class Scan<K> implements KafkaInternals.ManagedIterator<K> {
     private @Nullable Snapshot snapshot;
     private byte @Nullable [] lastKey;
     private @Nullable KeyValue<K, byte[]> next;
+    private int nextCandidate;
     private boolean exhausted;
     private volatile boolean closed;
     private volatile Runnable onClose = () -> {};
@@ -148,9 +152,30 @@ class Scan<K> implements KafkaInternals.ManagedIterator<K> {
         }
         ReadView source = view();
         Skipper skipper = selection.skipper();
-        if (!(skipper == null ? readEntry() : readKeys(source, skipper))) {
+        List<byte[]> candidates = selection.candidates();
+        boolean more;
+        if (candidates != null) {
+            more = readCandidate(source, candidates);
+        } else {
+            more = skipper == null ? readEntry() : readKeys(source, skipper);
+        }
+        if (!more) {
             storage.release(this);
         }
+    }
+
+    /** Looks up one key, and returns false if there is none left. */
+    private boolean readCandidate(ReadView source, List<byte[]> candidates) {
+        if (nextCandidate == candidates.size()) {
+            return false;
+        }
+        byte[] key = candidates.get(nextCandidate);
+        Entry entry = selection.filter().test(key) ? source.getEntry(key) : null;
+        nextCandidate++;
+        if (entry != null) {
+            found(entry);
+        }
+        return true;
     }
 
     /** Reads one entry, and returns false at the end of the range. */

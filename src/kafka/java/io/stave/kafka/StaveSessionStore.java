@@ -39,8 +39,7 @@ class StaveSessionStore extends TimedStore implements SessionStore<Bytes, byte[]
 
     @Override
     public KeyValueIterator<Windowed<Bytes>, byte[]> findSessions(long minEnd, long maxEnd) {
-        return new TimedScan<>(
-                storage(), () -> select(null, null, minEnd, maxEnd, true, stored -> true), this::windowed);
+        return scan(null, null, minEnd, maxEnd, true, stored -> true, this::windowed);
     }
 
     @Override
@@ -88,7 +87,7 @@ class StaveSessionStore extends TimedStore implements SessionStore<Bytes, byte[]
     private KeyValueIterator<Windowed<Bytes>, byte[]> sessions(
             @Nullable Bytes from, @Nullable Bytes to, long minEnd, long maxStart, boolean forward) {
         Predicate<byte[]> started = stored -> Layout.sessionStart(stored) <= maxStart;
-        return new TimedScan<>(storage(), () -> select(from, to, minEnd, MAX, forward, started), this::windowed);
+        return scan(from, to, minEnd, MAX, forward, started, this::windowed);
     }
 
     private Windowed<Bytes> windowed(byte[] stored) {

@@ -94,8 +94,7 @@ class StaveWindowStore extends TimedStore implements WindowStore<Bytes, byte[]> 
 
     private KeyValueIterator<Windowed<Bytes>, byte[]> windows(
             @Nullable Bytes from, @Nullable Bytes to, long minStart, long maxStart, boolean forward) {
-        return new TimedScan<>(
-                storage(), () -> select(from, to, minStart, maxStart, forward, stored -> true), this::windowed);
+        return scan(from, to, minStart, maxStart, forward, stored -> true, this::windowed);
     }
 
     private Windowed<Bytes> windowed(byte[] stored) {

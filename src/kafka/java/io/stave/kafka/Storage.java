@@ -71,6 +71,7 @@ final class Storage {
     private final Set<Scan<?>> scansWithoutSnapshot = new HashSet<>();
     private final Checkpoint checkpoint;
     private final Handover handover;
+    private final TimeIndex timeIndex;
     private byte[] savedCheckpoint;
     private boolean saveBeforeWrite;
     private long writes;
@@ -93,6 +94,7 @@ final class Storage {
         this.context = context;
         this.task = task;
         this.handover = new Handover(files, task);
+        this.timeIndex = new TimeIndex(layout);
         this.recordDropped = layout.timed() ? KafkaInternals.droppedRecords(context) : () -> {};
         checkpoint.position.forEach((input, at) -> position.withComponent(input.topic(), input.partition(), at));
         time.setFloor(checkpoint.oldestLive);
@@ -142,6 +144,11 @@ final class Storage {
     /** Needs the lock. */
     KeyShape keyShape() {
         return checkpoint.keyShape;
+    }
+
+    /** Needs the lock. */
+    TimeIndex timeIndex() {
+        return timeIndex;
     }
 
     byte @Nullable [] get(byte[] key) {
@@ -275,11 +282,13 @@ final class Storage {
             expire();
         }
         if (!accepted || value == null) {
+            timeIndex.remove(key);
             return keyTime >= time.oldestLive();
         }
         if (keyTime < time.oldestLive()) {
             removeFloor();
         }
+        timeIndex.add(key);
         KeyShape shape = checkpoint.keyShape.with(key, layout);
         if (shape.minLength() != checkpoint.keyShape.minLength()
                 || shape.lastZero() != checkpoint.keyShape.lastZero()) {

@@ -1,6 +1,7 @@
 package io.stave.kafka;
 
 import io.stave.kafka.Scan.Selection;
+import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -34,6 +35,44 @@ abstract class TimedStore extends AbstractStore {
         return layout.retention();
     }
 
+    /** Returns an iterator over the result of {@link #select}. */
+    final <K> Scan<K> scan(
+            @Nullable Bytes from,
+            @Nullable Bytes to,
+            long minTime,
+            long maxTime,
+            boolean forward,
+            Predicate<byte[]> filter,
+            Function<byte[], K> decoder) {
+        Storage storage = storage();
+        if (from == null && to == null && minTime > storage.oldestLive() && minTime <= maxTime) {
+            fillTimeIndex(storage, minTime);
+        }
+        return new TimedScan<>(storage, () -> select(from, to, minTime, maxTime, forward, filter), decoder);
+    }
+
+    /** Takes the lock for each key, so that the writer can continue. */
+    private void fillTimeIndex(Storage storage, long minTime) {
+        TimeIndex index = storage.locked(storage::timeIndex);
+        if (!storage.locked(() -> index.startFill(minTime))) {
+            return;
+        }
+        Supplier<Selection> newest = () -> select(null, null, minTime, Long.MAX_VALUE, true, stored -> true);
+        try (Scan<byte[]> keys = new Scan<>(storage, newest, stored -> stored)) {
+            while (keys.hasNext()) {
+                byte[] key = keys.next().key;
+                boolean fits = storage.locked(() -> {
+                    index.add(key);
+                    return index.fits(minTime);
+                });
+                if (!fits) {
+                    return;
+                }
+            }
+        }
+        storage.runLocked(() -> index.filled(minTime));
+    }
+
     /** Selects the live entries within inclusive bounds of keys and times that pass a filter. A null bound is open. */
     final Selection select(
             @Nullable Bytes from,
@@ -55,15 +94,20 @@ abstract class TimedStore extends AbstractStore {
         };
         if (from != null && from.equals(to)) {
             byte[] lower = Layout.timeBound(from.get(), oldest);
-            return new Selection(lower, Layout.timeBound(from.get(), maxTime + 1), forward, matches, null);
+            return new Selection(lower, Layout.timeBound(from.get(), maxTime + 1), forward, matches, null, null);
         }
         Scan.Skipper skipper = null;
+        List<byte[]> candidates = null;
         if (oldest > oldestLive || maxTime < Long.MAX_VALUE) {
             boolean contiguous = storage.keyShape().contiguous();
             skipper = (first, last) -> contiguous ? skip(first, last, oldest, maxTime, forward) : null;
+            if (from == null && to == null) {
+                candidates = storage.timeIndex().between(oldest, maxTime, forward);
+            }
         }
         byte[] lower = Layout.stored(from == null ? new byte[0] : from.get());
-        return new Selection(lower, to == null ? null : Layout.above(to.get(), maxTime), forward, matches, skipper);
+        return new Selection(
+                lower, to == null ? null : Layout.above(to.get(), maxTime), forward, matches, skipper, candidates);
     }
 
     /** Skips to the selected times of a key, or to its end. A seek pays only if the key has many entries. */

@@ -5,6 +5,8 @@ import static io.stave.kafka.TestTask.key;
 import static io.stave.kafka.TestTask.values;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -215,8 +217,11 @@ class ScanTest {
                     long max = min + random.nextInt(200);
                     List<String> expected = matching(
                             model, stored -> layout.time(stored.get()) >= min && layout.time(stored.get()) <= max);
+                    // A bound on the keys bypasses the time index.
+                    assertEquals(expected, values(store.fetch(key(""), null, min, max)));
                     assertEquals(expected, values(store.fetchAll(min, max)));
                     Collections.reverse(expected);
+                    assertEquals(expected, values(store.backwardFetch(key(""), null, min, max)));
                     assertEquals(expected, values(store.backwardFetchAll(min, max)));
                 }
             }
@@ -239,12 +244,40 @@ class ScanTest {
                     forward,
                     stored ->
                             visited.incrementAndGet() > 0 && selection.filter().test(stored),
-                    selection.skipper());
+                    selection.skipper(),
+                    null);
             assertEquals(
                     20,
                     values(new Scan<>(store.storage(), () -> counted, store.layout::key))
                             .size());
             assertTrue(visited.get() < 400, "visited " + visited);
+        }
+    }
+
+    /** The keys are long enough for the index to evict them. */
+    @Test
+    void timeIndexServesTheNewestWindowsThroughWritesAndEvictions() {
+        Random random = new Random(4);
+        String padding = "x".repeat(TimeIndex.MAX_BYTES / 100);
+        TreeMap<Bytes, String> model = new TreeMap<>();
+        try (TestTask task = new TestTask(directory)) {
+            StaveWindowStore store = (StaveWindowStore) task.windows("store", Long.MAX_VALUE);
+            for (int step = 0; step < 300; step++) {
+                long time = 1 + step / 2 + random.nextInt(3);
+                Bytes key = key(random.nextInt(3) + padding);
+                String value = random.nextInt(5) == 0 ? null : "v" + step;
+                store.put(key, value == null ? null : bytes(value), time);
+                model.compute(Bytes.wrap(Layout.window(key, time, 0)), (stored, old) -> value);
+                if (step >= 20 && step % 10 == 0) {
+                    long min = step % 50 == 0 ? 1 : time - 5;
+                    assertEquals(
+                            matching(model, stored -> store.layout.time(stored.get()) >= min),
+                            values(store.fetchAll(min, Long.MAX_VALUE)));
+                    assertNotNull(store.select(null, null, time - 5, time, true, stored -> true)
+                            .candidates());
+                }
+            }
+            assertNull(store.select(null, null, 1, 5, true, stored -> true).candidates());
         }
     }
 
