@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 /** A key-value store. */
 class StaveKeyValueStore extends AbstractStore implements KeyValueStore<Bytes, byte[]> {
 
-    /** Whether Kafka cannot pass on the result of a range query; see {@link KafkaRelease#CASTS_TO_ROCKS_DB}. */
-    private volatile boolean rangeQueriesFail;
+    /** Whether Kafka accepts only RocksDB's iterator from a range query; see {@link KafkaRelease#CASTS_TO_ROCKS_DB}. */
+    private volatile boolean castsToRocksDb;
 
     StaveKeyValueStore(String name, Layout layout) {
         super(name, layout);
@@ -32,7 +32,7 @@ class StaveKeyValueStore extends AbstractStore implements KeyValueStore<Bytes, b
 
     @Override
     public void init(StateStoreContext context, StateStore root) {
-        rangeQueriesFail = KafkaRelease.CASTS_TO_ROCKS_DB
+        castsToRocksDb = KafkaRelease.CASTS_TO_ROCKS_DB
                 && layout.format() == Format.PLAIN
                 && root instanceof TimestampedKeyValueStore;
         super.init(context, root);
@@ -40,14 +40,26 @@ class StaveKeyValueStore extends AbstractStore implements KeyValueStore<Bytes, b
 
     @Override
     public <R> QueryResult<R> query(Query<R> query, PositionBound bound, QueryConfig config) {
-        if (rangeQueriesFail && query instanceof RangeQuery) {
+        QueryResult<R> result = super.query(query, bound, config);
+        return castsToRocksDb && query instanceof RangeQuery && result.isSuccess() ? asRocksDb(result) : result;
+    }
+
+    @SuppressWarnings("unchecked") // the result of a range query is an iterator
+    private <R> QueryResult<R> asRocksDb(QueryResult<R> result) {
+        KeyValueIterator<Bytes, byte[]> entries = (KeyValueIterator<Bytes, byte[]>) result.getResult();
+        try {
+            QueryResult<R> adapted = QueryResult.forResult((R) RocksIteratorAdapter.wrap(name(), entries));
+            adapted.setPosition(result.getPosition());
+            result.getExecutionInfo().forEach(adapted::addExecutionInfo);
+            return adapted;
+        } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
+            entries.close();
             return QueryResult.forFailure(
-                    FailureReason.UNKNOWN_QUERY_TYPE,
-                    "Before 4.4, Kafka Streams runs range queries on a plain store in a table only if it is RocksDB."
-                            + " Use StaveStores.persistentTimestampedKeyValueStore for store " + name()
+                    FailureReason.STORE_EXCEPTION,
+                    "Before 4.4, Kafka Streams needs RocksDB's classes for a range query on a plain store in a table: "
+                            + e + ". Use StaveStores.persistentTimestampedKeyValueStore for store " + name()
                             + ", which keeps its data");
         }
-        return super.query(query, bound, config);
     }
 
     @Override

@@ -183,10 +183,6 @@ class PortableTest {
             QueryResult<KeyValueIterator<String, String>> result = driver.getAllStateStores()
                     .get("table")
                     .query(RangeQuery.withLowerBound("b"), PositionBound.unbounded(), new QueryConfig(false));
-            if (KafkaRelease.CASTS_TO_ROCKS_DB) {
-                assertTrue(result.getFailureMessage().contains("persistentTimestampedKeyValueStore"));
-                return;
-            }
             List<String> values = new ArrayList<>();
             try (KeyValueIterator<String, String> rows = result.getResult()) {
                 rows.forEachRemaining(row -> values.add(row.value));
