@@ -3,6 +3,9 @@ package io.stave.cli.common;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.engine.io.DurableFiles;
 import java.io.Closeable;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -31,6 +34,8 @@ public final class OutputFile implements Closeable {
     /** Where {@code /dev/stdout} leads. A descriptor would keep referring to a file that was replaced. */
     private static final Pattern DESCRIPTORS = Pattern.compile("/dev/fd|/proc/.+/fd");
 
+    private static final Pattern STANDARD_OUTPUT = Pattern.compile("/dev/stdout|(/dev|/proc/self)/fd/1");
+
     private static final Pattern STORE_FILE = Pattern.compile(
             "MANIFEST|MERGED|CHECKPOINT|RESERVE|STATS|BACKLOG|LOCK|OWNER|.+\\.(seg|blob|upload|hint|table)");
 
@@ -47,6 +52,9 @@ public final class OutputFile implements Closeable {
     /** Starts writing a file. If it is a symbolic link, the link stays and its target is replaced. */
     public static OutputFile open(Path file) throws IOException {
         Path target = replaceable(file);
+        if (target == null && STANDARD_OUTPUT.matcher(file.toString()).matches()) {
+            return new OutputFile(file, null, standardOutput());
+        }
         if (target == null) {
             // A descriptor may be a file that the shell has opened for appending.
             OpenOption mode = Files.isRegularFile(file) ? StandardOpenOption.APPEND : StandardOpenOption.CREATE;
@@ -60,7 +68,31 @@ public final class OutputFile implements Closeable {
         }
         Path temporary = createTemporary(target);
         temporary.toFile().deleteOnExit(); // for Ctrl-C
-        return new OutputFile(target, temporary, Files.newOutputStream(temporary));
+        return new OutputFile(target, temporary, naming(target, Files.newOutputStream(temporary)));
+    }
+
+    /** Reopening it would not advance the file offset that the shell shares with the next command. */
+    private static OutputStream standardOutput() {
+        return new FileOutputStream(FileDescriptor.out) {
+            @Override
+            public void close() {
+                // The descriptor belongs to the process.
+            }
+        };
+    }
+
+    /** Adds the target's name to a failed write, whose message has only the reason. */
+    private static OutputStream naming(Path target, OutputStream file) {
+        return new FilterOutputStream(file) {
+            @Override
+            public void write(byte[] bytes, int offset, int length) throws IOException {
+                try {
+                    file.write(bytes, offset, length);
+                } catch (IOException e) {
+                    throw new FileSystemException(target.toString(), null, e.getMessage());
+                }
+            }
+        };
     }
 
     private static boolean isOfAStore(Path file) throws IOException {

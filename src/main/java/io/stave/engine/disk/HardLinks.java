@@ -51,7 +51,7 @@ public final class HardLinks {
         long bytes = bytes();
         return bytes == 0
                 ? null
-                : " Hard links, such as those of a checkpoint, hold " + bytes
+                : " Hard links, such as those of a checkpoint, hold at least " + bytes
                         + " bytes of segments, which neither deletes nor merges can free. Remove the checkpoint, move"
                         + " it to another disk, or free other space.";
     }

@@ -236,6 +236,9 @@ public final class Leaf {
 
     /** Leaves out the keys that have expired by this time. */
     Leaf withoutExpired(long time) {
+        if (expiries == null) {
+            return this;
+        }
         List<Item> live = new ArrayList<>();
         long notBefore = Long.MIN_VALUE;
         for (int i = 0; i < count(); i++) {
@@ -250,7 +253,7 @@ public final class Leaf {
 
     /** Returns this leaf, or if it is too large its parts, in order. */
     List<Leaf> split(int maxKeys) {
-        if (count() <= 1 || fits(count(), suffixes.length, maxKeys)) {
+        if (fits(maxKeys)) {
             return List.of(this);
         }
         List<Item> items = items();
@@ -260,6 +263,11 @@ public final class Leaf {
                 of(from, middle, items.subList(0, half), validity).split(maxKeys));
         parts.addAll(of(middle, to, items.subList(half, items.size()), validity).split(maxKeys));
         return parts;
+    }
+
+    /** Whether the leaf needs no split. */
+    boolean fits(int maxKeys) {
+        return count() <= 1 || fits(count(), suffixes.length, maxKeys);
     }
 
     private static boolean fits(int keys, long bytes, int maxKeys) {

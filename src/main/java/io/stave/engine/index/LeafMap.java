@@ -41,6 +41,7 @@ final class LeafMap {
     private final ChunkedMap<Slot> slots = new ChunkedMap<>();
 
     private volatile long bytes;
+    private volatile long scanTime = Long.MIN_VALUE;
     private byte[] hand = {};
 
     LeafMap(Mutex lock, IndexMemory memory, int leafKeys) {
@@ -92,17 +93,37 @@ final class LeafMap {
         joinNeighbors(leaf.from());
     }
 
-    /** Applies a change to the leaf of its key, if there is one; see {@link Leaf#with}. */
-    void apply(KeyChange change, boolean visible) {
+    /** Applies a change to the leaf of its key, if any; see {@link Leaf#with}. Returns whether that leaf declined. */
+    boolean apply(KeyChange change, boolean visible) {
         Slot slot = slots.last(change.key(), true);
-        Leaf changed = slot != null && slot.leaf.endsAfter(change.key()) ? slot.leaf.with(change, visible) : null;
-        if (slot == null || changed == null) {
-            return;
+        if (slot == null || !slot.leaf.endsAfter(change.key())) {
+            return false;
+        }
+        Leaf changed = slot.leaf.with(change, visible);
+        if (changed == null) {
+            return true;
         }
         if (++slot.unreadChanges > MAX_UNREAD_CHANGES) {
             remove(slot);
         } else {
-            update(slot, changed);
+            update(slot, changed.fits(leafKeys) ? changed : purged(changed));
+        }
+        return false;
+    }
+
+    /**
+     * Spares a split if a quarter of the keys have expired. Scans may never pass those: in a store of time windows,
+     * they begin at the oldest live one.
+     */
+    private Leaf purged(Leaf full) {
+        Leaf live = full.withoutExpired(scanTime);
+        return live.count() <= full.count() - full.count() / 4 ? live : full;
+    }
+
+    /** Records the clock time of a scan, because writers do not read the clock. Takes no lock. */
+    void scanned(long time) {
+        if (scanTime != time) { // spares the cache line
+            scanTime = time;
         }
     }
 

@@ -105,6 +105,11 @@ public final class RangeIndex implements IndexMemory.User {
         return leaf;
     }
 
+    /** Records the clock time of a scan, by which writers drop expired keys from full leaves. */
+    public void scanned(long time) {
+        leaves.scanned(time);
+    }
+
     /** Drops the keys of a leaf that have expired by this time, unless a writer is busy. */
     public void dropExpired(Leaf leaf, long time) {
         shrink(() -> leaves.dropExpired(leaf.from(), time));
@@ -256,10 +261,11 @@ public final class RangeIndex implements IndexMemory.User {
     }
 
     /**
-     * Applies the last change of a key in a group. A put is reported before it is visible. A delete is reported
-     * afterwards, and so is a put with an expiry, once more.
+     * Applies the last change of a key in a group. A put is reported before it is visible, and a delete afterwards.
+     *
+     * @return whether a put with an expiry must be reported again once it is visible
      */
-    public void apply(KeyChange change, boolean visible) {
+    public boolean apply(KeyChange change, boolean visible) {
         assert lock.isHeldByCurrentThread() && isInGroup();
         Fill running = fill;
         if (running != null) {
@@ -267,9 +273,9 @@ public final class RangeIndex implements IndexMemory.User {
         }
         if (++unreadWrites > MIN_UNREAD_WRITES + leaves.bytes() / BYTES_PER_UNREAD_WRITE) {
             clear();
-        } else {
-            leaves.apply(change, visible);
+            return false;
         }
+        return leaves.apply(change, visible);
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // under the lock

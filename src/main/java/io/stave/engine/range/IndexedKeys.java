@@ -98,6 +98,7 @@ public final class IndexedKeys extends CandidateKeys {
     private boolean enterLeaf(Bounds remaining) {
         boolean descending = remaining.descending();
         byte[] start = descending ? remaining.to() : remaining.from();
+        index.scanned(time);
         stamp = index.stamp();
         Leaf found = index.find(start, descending);
         if (found == null && store.fill(start, descending)) {

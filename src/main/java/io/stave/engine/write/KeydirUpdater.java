@@ -44,6 +44,9 @@ public final class KeydirUpdater {
     private long garbage;
     private boolean firstExpires;
 
+    /** Whether the range index has put off a shorter expiry of the current group until that is visible. */
+    private boolean expiryDeferred;
+
     /**
      * Creates an updater for {@code keydir}.
      *
@@ -76,6 +79,7 @@ public final class KeydirUpdater {
     void publishing(GroupRecords group, Segment segment) {
         snapshots.publishing(group.lastSequence(), segment);
         if (index.beginGroup()) {
+            expiryDeferred = false;
             updateIndex(group, false);
         }
     }
@@ -100,10 +104,11 @@ public final class KeydirUpdater {
         try {
             for (int i = 0; i < group.count(); i++) {
                 boolean tombstone = group.isTombstone(i);
-                boolean due = visible ? tombstone || group.expiry(i) != RecordFormat.NO_EXPIRY : !tombstone;
+                boolean expires = group.expiry(i) != RecordFormat.NO_EXPIRY;
+                boolean due = visible ? tombstone || (expires && expiryDeferred) : !tombstone;
                 if (due && group.find(group.high(i), group.low(i)) == i) {
-                    index.apply(
-                            new KeyChange(group.copyKey(i), tombstone, group.expiry(i), group.sequence(i)), visible);
+                    KeyChange change = new KeyChange(group.copyKey(i), tombstone, group.expiry(i), group.sequence(i));
+                    expiryDeferred |= index.apply(change, visible) && expires;
                 }
             }
         } catch (OutOfMemoryError e) {

@@ -330,8 +330,9 @@ class RangeIndexTest {
 
     @Test
     void snapshotDoesNotReadAheadPastItsVersion() {
+        directory.resident(true);
         index(store, 0, 30);
-        long version = store.getEntry(key(10)).version();
+        long version = store.put(key(10), VALUE);
         try (Snapshot snapshot = store.snapshot()) {
             store.put(key(10), VALUE);
             try (Range.Cursor<Entry> entries = readingAhead(snapshot)) {
@@ -362,6 +363,18 @@ class RangeIndexTest {
             assertTrue(round > 60 || indexBytes(store) > 0);
         }
         assertEquals(0, indexBytes(store));
+    }
+
+    @Test
+    void expiredKeysThatNoScanPassesDoNotAccumulate() {
+        long early = 0;
+        for (int i = END; i < END + 2000; i++) {
+            store.put(key(i), VALUE, BRIEF);
+            clock.advance(9);
+            assertEquals(List.of(i), keys(store, i, Integer.MAX_VALUE));
+            early = i == END + 100 ? indexBytes(store) : early;
+        }
+        assertTrue(early > 0 && indexBytes(store) < 3 * early, indexBytes(store) + " bytes after " + early);
     }
 
     @Test

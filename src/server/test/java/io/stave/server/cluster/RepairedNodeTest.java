@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.StoreLockedException;
@@ -13,6 +14,7 @@ import io.stave.engine.repair.Repair;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.service.Command.Add;
 import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.ServiceException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -86,6 +88,42 @@ class RepairedNodeTest extends TestNodes {
         assertEquals(2, runOnce(0, new Add(key("counter"), 1)));
 
         assertThrows(StoreLockedException.class, () -> open(0));
+    }
+
+    @Test
+    void nodeWithoutPeersReplacesItsRepairedLog() throws Exception {
+        useFreshCluster();
+        run(0, new Add(key("counter"), 1));
+        restartWithout(0, "log", "counter");
+        assertEquals(2, runOnce(0, new Add(key("counter"), 1)));
+        restart(0);
+        awaitReady(nodes);
+        assertEquals(3, runOnce(0, new Add(key("counter"), 1)));
+    }
+
+    @Test
+    @Tag("long")
+    void shardsAndNewNodesWorkAfterTheLogWasReplaced() throws Exception {
+        useFreshCluster();
+        splitInto(2);
+        runOnce(0, new Add(key("counter"), 1));
+        restartWithout(0, "log", "counter");
+        assertEquals(2, runOnce(0, new Add(key("counter"), 1)));
+        join();
+        assertEquals(3, runOnce(1, new Add(key("counter"), 1)));
+    }
+
+    @Test
+    @Tag("long")
+    void nodeThatLacksRecordsDoesNotStartWithoutAMajorityOfPeers() throws Exception {
+        useFreshCluster();
+        grow(2);
+        until(() -> nodes.get(1).member().voters().size() == 2);
+        run(1, new Add(key("dropped"), 1));
+        nodes.remove(1).close();
+        lose(root(1).resolve("log"), "dropped");
+        String message = assertThrows(ServiceException.class, () -> open(1)).getMessage();
+        assertTrue(message.contains("Start them first"), message);
     }
 
     @Test

@@ -1,6 +1,10 @@
 package io.stave.server.cluster.group;
 
+import com.alipay.sofa.jraft.conf.Configuration;
+import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
+import io.stave.MergePolicy;
+import io.stave.Options;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.engine.io.DurableFiles;
@@ -9,13 +13,23 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.segments.StoreLock;
 import io.stave.server.cluster.machine.Directories;
+import io.stave.server.cluster.machine.NodeHost;
+import io.stave.server.cluster.node.ShardDirectories;
+import io.stave.server.replica.ReplicaState;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.ServiceException.Reason;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /**
@@ -28,6 +42,8 @@ public final class RepairedStores {
 
     /** Keeps the repaired data, in case the log turns out to be damaged too. */
     private static final String REPAIRED = "data.repaired";
+
+    private static final String REPAIRED_LOG = "log.repaired";
 
     private RepairedStores() {}
 
@@ -64,7 +80,9 @@ public final class RepairedStores {
             var unused = Stave.restore(lastSnapshot(replica).resolve(ReplicaStateMachine.CHECKPOINT), next);
         } catch (StaveException | IOException e) {
             Directories.delete(next);
-            LOG.log(Level.WARNING, data + " has been repaired, and cannot be rebuilt from its snapshot: " + e);
+            LOG.log(
+                    Level.WARNING,
+                    data + " has been repaired, and its snapshot cannot supply the dropped records: " + e);
             return false;
         }
         Path repaired = replica.resolve(REPAIRED);
@@ -74,9 +92,59 @@ public final class RepairedStores {
         DurableFiles.rename(next, data);
         LOG.log(
                 Level.WARNING,
-                data + " has been repaired, so it is being rebuilt from its snapshot and the log. Delete " + repaired
-                        + " once the node is ready");
+                data + " has been repaired, so it is reset to its last snapshot, and the log is applied again. Delete "
+                        + repaired + " once the node is ready");
         return true;
+    }
+
+    /**
+     * Lets a node without peers run on what is left. JRaft cannot use a log with a gap, so if the log was repaired,
+     * each replica starts a new one after its data. A crash repeats this.
+     */
+    @SuppressWarnings("try") // the log store only has to be closed
+    public static void acceptLoss(Path root, PeerId self, ShardDirectories shards) throws IOException {
+        LOG.log(Level.WARNING, "this node has no peers, so it continues without the records that a repair has dropped");
+        Path log = RaftLogStore.directory(root);
+        if (!isRepaired(log)) {
+            return;
+        }
+        Path kept = root.resolve(REPAIRED_LOG);
+        Directories.delete(kept);
+        ReplicaFiles.link(log, kept);
+        NodeContext node = NodeContext.of(root, Runnable::run, NodeHost.of(root), Map.of(), "");
+        try (RaftLogStore unused = node.log()) {
+            restartLog(GroupContext.of(GroupContext.HOME, root, self, node, () -> {}));
+            for (Map.Entry<Integer, PeerId> shard : shards.find().entrySet()) {
+                restartLog(
+                        GroupContext.of(shard.getKey(), shards.of(shard.getKey()), shard.getValue(), node, () -> {}));
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while replacing " + log);
+        }
+        DurableFiles.rename(log.resolve(StoreFiles.QUARANTINE), kept.resolve(StoreFiles.QUARANTINE));
+        LOG.log(
+                Level.WARNING,
+                "the repaired Raft log was replaced with an empty one, and is kept in " + kept
+                        + ". If the machine had lost power, the last writes before that may be missing");
+    }
+
+    private static void restartLog(GroupContext replica) throws IOException, InterruptedException {
+        Path data = ReplicaStateMachine.data(replica.root());
+        long applied;
+        // The wall clock may be ahead of the log's, and must not expire keys.
+        Options unchanged =
+                Options.defaults().mergePolicy(MergePolicy.manual()).clock(InstantSource.fixed(Instant.EPOCH));
+        try (Stave store = Stave.open(data, unchanged)) {
+            applied = ReplicaState.of(store).index();
+        }
+        if (applied == 0) {
+            throw new ServiceException(
+                    Reason.DAMAGED,
+                    "the Raft log has been repaired, and " + data + " cannot replace it; restore a backup");
+        }
+        Directories.delete(Path.of(RaftNodeOptions.snapshots(replica.root())));
+        RaftMember.bootstrap(replica, new Configuration(List.of(replica.self())), applied);
     }
 
     private static boolean isRepaired(Path store) {

@@ -23,8 +23,9 @@ public final class ReplicaFiles {
 
     private static final String LOCK = "LOCK";
 
-    /** Files that a store recreates by itself. */
-    private static final Set<String> EXCLUDED_FILES = Set.of(StoreFiles.OLD_KEYDIR, LOCK, "STATS", "RESERVE");
+    /** Files that a store recreates by itself, or does not need. */
+    private static final Set<String> EXCLUDED_FILES =
+            Set.of(StoreFiles.OLD_KEYDIR, LOCK, "STATS", "RESERVE", StoreFiles.QUARANTINE);
 
     /** Holds the {@link Replica#cleanupMark}. It is not in the store, whose records must be equal on all replicas. */
     private static final String CLEANED = "cleaned";

@@ -62,21 +62,37 @@ public final class Rejoin {
     public static NodeFile check(Path root, NodeFile node, CertificateAuthority authority, StartHistory run)
             throws IOException {
         if (!NodeDirectory.hasLostState(root) && node.state() == State.MEMBER) {
-            boolean complete = RepairedStores.recover(root, new ShardDirectories(root).list());
+            ShardDirectories shards = new ShardDirectories(root);
+            boolean complete = RepairedStores.recover(root, shards.list());
             List<String> responses =
                     askPeers(node, authority, new PeerMemory(root, node.self().toString(), run, Map::of));
-            // Without a majority of peers the node could not rejoin, and its repaired data may be all that is left.
-            boolean replaceable = responses.size() > node.members().size() / 2;
             String forgotten = responses.stream()
                     .filter(response -> !response.isEmpty())
                     .findFirst()
-                    .orElse(complete || !replaceable ? "" : "a repair has dropped records that only its peers have");
+                    .orElse("");
+            if (!complete && node.members().stream().allMatch(node.self()::equals)) {
+                RepairedStores.acceptLoss(root, node.self(), shards);
+            } else if (!complete && forgotten.isEmpty()) {
+                requireMajority(responses.size(), node.members().size());
+                forgotten = "a repair has dropped records that only its peers have";
+            }
             if (!forgotten.isEmpty()) {
                 LOG.log(Level.ERROR, "this node is rejoining the cluster as a new member because " + forgotten);
                 NodeDirectory.markStateLost(root);
             }
         }
         return NodeDirectory.hasLostState(root) ? resetIdentity(root, node) : node;
+    }
+
+    /** Without a majority of peers the node could not rejoin, and its repaired data may be all that is left. */
+    private static void requireMajority(int peers, int members) {
+        if (peers <= members / 2) {
+            throw new ServiceException(
+                    Reason.UNAVAILABLE,
+                    "a repair has dropped records that only this node's peers have, and it can rejoin only once "
+                            + (members / 2 + 1) + " of them respond, but " + peers + " did. Start them first. To run"
+                            + " without those records, move the directory 'quarantine' out of the repaired store");
+        }
     }
 
     /** Returns what each responding peer says that this node has lost; an empty string for nothing. */
