@@ -31,9 +31,10 @@ final class KafkaTask {
                 : new TopicPartition(topic, storeContext.taskId().partition());
         Object guarantee = storeContext.appConfigs().get(StreamsConfig.PROCESSING_GUARANTEE_CONFIG);
         // Kafka 3.9 has three variants.
-        exactlyOnce = String.valueOf(guarantee).trim().startsWith("exactly_once");
+        exactlyOnce = String.valueOf(guarantee).trim().startsWith("exactly_once") && !global();
     }
 
+    /** Whether the store may hold writes of a transaction that is aborted. A global store reads only committed ones. */
     boolean exactlyOnce() {
         return exactlyOnce;
     }

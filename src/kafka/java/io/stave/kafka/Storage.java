@@ -119,7 +119,9 @@ final class Storage {
         } catch (CorruptionException e) {
             throw new ProcessorStateException(
                     "State store " + files.directory() + " is damaged. If it has a changelog, delete the directory to "
-                            + "restore it: " + e.getMessage(),
+                            + "restore it"
+                            + (task.exactlyOnce() ? "; Kafka then also empties the task's other stores" : "")
+                            + ". Otherwise, follow this advice: " + e.getMessage(),
                     e);
         } catch (IOException | StaveException e) {
             throw new ProcessorStateException(
@@ -340,7 +342,7 @@ final class Storage {
         return locked(() -> {
             Long offset = checkpoint.offsets.get(changelog);
             // Under exactly-once, Kafka would answer null by deleting the task's directory, with RocksDB's copy.
-            boolean protect = offset == null && handover.pending() && task.exactlyOnce() && !task.global();
+            boolean protect = offset == null && handover.pending() && task.exactlyOnce();
             return protect ? Long.valueOf(OffsetCheckpoint.OFFSET_UNKNOWN) : offset;
         });
     }

@@ -64,6 +64,9 @@ final class StoreFiles {
             discard(directory);
         } else if (Files.isDirectory(directory)) {
             Path old = directory.resolveSibling(directory.getFileName() + "@old");
+            if (Files.exists(old)) {
+                LOG.warn("Deleting {}, which an earlier switch has left, to make room for a newer copy", old);
+            }
             discard(old);
             Files.move(directory, old, StandardCopyOption.ATOMIC_MOVE);
             KafkaInternals.syncDirectory(directory.resolveSibling(""));

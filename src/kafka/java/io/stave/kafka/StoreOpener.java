@@ -53,7 +53,7 @@ final class StoreOpener {
             }
             boolean hasData = stave.stats().keys() > 1;
             if (hasData) {
-                LOG.warn("Discarding the state in {}: {}", files.directory(), reason);
+                LOG.warn("Not using the state in {}: {}", files.directory(), reason);
             }
             onlyCopy = hasData && !restorable(checkpoint);
         } catch (IOException | RuntimeException e) {
@@ -83,7 +83,8 @@ final class StoreOpener {
         }
         String mismatch = "it has the format " + checkpoint.layout + ", expected " + layout.id();
         if (!logged || checkpoint.offsets.isEmpty()) {
-            throw new IOException(mismatch + ". Use the previous format, or delete the directory to lose its data");
+            throw new IOException(
+                    mismatch + ". Use the previous format, or delete the directory if its data is not needed");
         }
         return mismatch;
     }

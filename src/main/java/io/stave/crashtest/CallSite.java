@@ -5,6 +5,7 @@ import java.io.Serializable;
 import java.lang.StackWalker.StackFrame;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -23,6 +24,10 @@ record CallSite(Call call, String frames) implements Serializable {
     }
 
     private static final String ANY_CALLER = "\n\t(from any caller)";
+
+    /** Libraries whose frames only pass a call on. */
+    private static final List<String> INTERCEPTORS =
+            List.of("org.jboss.byteman.", "org.mockito.", "org.springframework.aop.", "org.springframework.cglib.");
 
     private static final ClassValue<Boolean> HAS_CLASS_FILE = new ClassValue<>() {
         @Override
@@ -56,7 +61,7 @@ record CallSite(Call call, String frames) implements Serializable {
         String name = type.getName();
         boolean stave = type.getProtectionDomain().equals(Stave.class.getProtectionDomain())
                 || name.startsWith("io.stave.crashtest.");
-        return !stave && !type.getModule().isNamed() && !name.startsWith("org.jboss.byteman.");
+        return !stave && !type.getModule().isNamed() && INTERCEPTORS.stream().noneMatch(name::startsWith);
     }
 
     /** Proxies and mocks have no source, and another name in each JVM. */

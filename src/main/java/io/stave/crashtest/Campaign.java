@@ -108,14 +108,23 @@ record Campaign(Application application, CrashTest.Check check, Faults faults, l
 
     /** Runs the check, and describes its failure. */
     Optional<String> check(Stave store, List<String> done) throws InterruptedException {
+        CheckDeadline deadline = new CheckDeadline(application.timeout().multipliedBy(Watchdog.MAX_TIMEOUTS));
+        Throwable failure = null;
+        String timedOut;
         try {
             check.run(store, done);
-            return Optional.empty();
-        } catch (InterruptedException e) {
-            throw e;
         } catch (Exception | AssertionError e) {
-            return Optional.of("the check failed: " + Runner.stackTrace(e));
+            failure = e;
+        } finally {
+            timedOut = deadline.end();
         }
+        if (timedOut != null) {
+            return Optional.of(timedOut);
+        }
+        if (failure instanceof InterruptedException interrupted) {
+            throw interrupted;
+        }
+        return Optional.ofNullable(failure).map(e -> "the check failed: " + Runner.stackTrace(e));
     }
 
     /** Checks and evaluates the run without faults. */

@@ -6,8 +6,13 @@ package io.stave.crashtest;
  * @param writes the number of writes that survive; a batch or a transaction is one write
  * @param done the number of operations reported
  * @param powerCut whether it takes a power cut, because the store had acknowledged further writes
+ * @param early whether the crash follows the last write or report at once, before any further chunk of an upload
  */
-record CrashState(int writes, int done, boolean powerCut) {
+record CrashState(int writes, int done, boolean powerCut, boolean early) {
+
+    CrashState(int writes, int done, boolean powerCut) {
+        this(writes, done, powerCut, false);
+    }
 
     /** The state that no run reaches. */
     static final CrashState NEVER = new CrashState(Integer.MAX_VALUE, Integer.MAX_VALUE, false);
@@ -20,12 +25,15 @@ record CrashState(int writes, int done, boolean powerCut) {
     }
 
     String encode() {
-        return writes + " " + done + " " + powerCut;
+        return writes + " " + done + " " + powerCut + " " + early;
     }
 
     static CrashState decode(String text) {
-        String[] fields = text.split(" ", 3);
+        String[] fields = text.split(" ", 4);
         return new CrashState(
-                Integer.parseInt(fields[0]), Integer.parseInt(fields[1]), Boolean.parseBoolean(fields[2]));
+                Integer.parseInt(fields[0]),
+                Integer.parseInt(fields[1]),
+                Boolean.parseBoolean(fields[2]),
+                Boolean.parseBoolean(fields[3]));
     }
 }

@@ -94,7 +94,7 @@ record RecordedFiles(Path directory) {
             }
         }
         // Copies, because the check may resume an upload.
-        Map<String, Long> uploads = recording.moment(state).uploads();
+        Map<String, Long> uploads = recording.uploads(state);
         for (Map.Entry<String, Long> file : uploads.entrySet()) {
             copy(file.getKey(), file.getValue(), store);
         }

@@ -149,10 +149,12 @@ final class Recorder {
         }
     }
 
-    /** A thread that waits for a monitor may be about to report. */
+    /** A thread that sleeps or waits for a monitor may be about to report. Waiting for a future parks it. */
     private static boolean isRunning(Thread thread) {
         Thread.State state = thread.getState();
-        return state == Thread.State.RUNNABLE || state == Thread.State.BLOCKED;
+        return state == Thread.State.RUNNABLE
+                || state == Thread.State.BLOCKED
+                || (state == Thread.State.TIMED_WAITING && LockSupport.getBlocker(thread) == null);
     }
 
     /** Returns the callers of the group's writes. */
@@ -182,7 +184,14 @@ final class Recorder {
             callers.add(request.caller);
             first = last + 1;
         }
+        if (hasReachedEarlyKill()) {
+            kill();
+        }
         return callers;
+    }
+
+    private boolean hasReachedEarlyKill() {
+        return killAt.early() && writes.size() == killAt.writes() && reports.size() == killAt.done();
     }
 
     private static long end(GroupRecords group, int record) {
@@ -255,7 +264,7 @@ final class Recorder {
         int durable = numbers.floorEntry(syncs.durable(nanos())).getValue();
         reports.add(new Recording.Report(shared(site), now(), operation, Math.max(visible, durable), durable));
         notifyAll();
-        if (killAt.powerCut() && reports.size() == killAt.done()) {
+        if ((killAt.powerCut() && reports.size() == killAt.done()) || hasReachedEarlyKill()) {
             try {
                 kill();
             } catch (IOException e) {

@@ -78,6 +78,7 @@ record Recording(List<Write> writes, List<Report> reports, List<Blob> blobs) imp
         for (int count = 0; count <= writes.size(); count++) {
             states.add(new CrashState(count, killed[count], false));
         }
+        states.addAll(earlyStates(killed));
         int[] cut = longestLists(Report::durable);
         for (int done = 1; powerCuts && done <= reports.size(); done++) {
             int durable = reports.get(done - 1).durable();
@@ -85,6 +86,26 @@ record Recording(List<Write> writes, List<Report> reports, List<Blob> blobs) imp
                 if (killed[count] != done) {
                     states.add(new CrashState(count, done, true));
                 }
+            }
+        }
+        return states;
+    }
+
+    /**
+     * Chunks are not in the log, so an upload may be shorter just after a write or report than before the next write.
+     */
+    private List<CrashState> earlyStates(int[] killed) {
+        List<CrashState> states = new ArrayList<>();
+        for (int count = 0, done = 0; count < writes.size() || done < reports.size(); ) {
+            boolean writeIsNext = done == reports.size()
+                    || (count < writes.size()
+                            && writes.get(count).moment().order()
+                                    < reports.get(done).moment().order());
+            count += writeIsNext ? 1 : 0;
+            done += writeIsNext ? 0 : 1;
+            CrashState early = new CrashState(count, done, false, true);
+            if (count < writes.size() && !uploads(early).equals(uploads(new CrashState(count, killed[count], false)))) {
+                states.add(early);
             }
         }
         return states;
@@ -106,7 +127,7 @@ record Recording(List<Write> writes, List<Report> reports, List<Blob> blobs) imp
     /** Returns the state of a run that was stopped on its way to {@code target}, and is as close to it as possible. */
     CrashState reached(CrashState target) {
         if (!target.powerCut() || reports.size() != target.done()) {
-            return new CrashState(writes.size(), reports.size(), false);
+            return new CrashState(writes.size(), reports.size(), false, target.early() && !reports.isEmpty());
         }
         int durable = reports.get(reports.size() - 1).durable();
         return new CrashState(Math.min(writes.size(), Math.max(durable, target.writes())), reports.size(), true);
@@ -133,11 +154,31 @@ record Recording(List<Write> writes, List<Report> reports, List<Blob> blobs) imp
         return reported.order() > appended.order() ? reported : appended;
     }
 
+    /** The length of each file of the uploads that are unfinished in this state. */
+    Map<String, Long> uploads(CrashState state) {
+        if (!state.early()) {
+            return moment(state).uploads();
+        }
+        return endsWithReport(state)
+                ? reports.get(state.done() - 1).moment().uploads()
+                : writes.get(state.writes() - 1).moment().uploads();
+    }
+
+    private boolean endsWithReport(CrashState state) {
+        return state.writes() == 0
+                || (state.done() > 0
+                        && reports.get(state.done() - 1).moment().order()
+                                > writes.get(state.writes() - 1).moment().order());
+    }
+
     /** Names the lines of the application between which the crash happens. */
     String blame(CrashState state) {
         List<String> sentences = new ArrayList<>();
         if (state.powerCut()) {
             sentences.add(SiteFault.POWER_CUT.blame
+                    + reports.get(state.done() - 1).site().frames());
+        } else if (state.early() && endsWithReport(state)) {
+            sentences.add("killed after the call of done"
                     + reports.get(state.done() - 1).site().frames());
         } else if (state.writes() > 0) {
             sentences.add(SiteFault.KILL_AFTER_WRITE.blame

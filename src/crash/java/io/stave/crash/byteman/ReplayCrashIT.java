@@ -26,6 +26,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -190,7 +192,7 @@ class ReplayCrashIT extends KitFixture {
                 .verify((store, done) -> {
                     Entry film = store.getEntry(key("film"));
                     if (film == null) {
-                        assertEquals(done.size(), store.uploads().get(0).chunks());
+                        assertTrue(done.size() <= store.uploads().get(0).chunks());
                         try (BlobUpload upload =
                                 store.resumeUpload(store.uploads().get(0).id())) {
                             upload.write(0, ByteBuffer.wrap(value(1), 0, 4096)); // no later state may see this
@@ -201,6 +203,62 @@ class ReplayCrashIT extends KitFixture {
                 });
 
         assertAllStatesPassed("\\d+");
+    }
+
+    private static void chunksExist(Stave store, long count) {
+        assertTrue(
+                store.contains(key("film"))
+                        || count == 0
+                        || store.uploads().get(0).chunks() >= count,
+                "no chunk");
+    }
+
+    @Test
+    void progressThatIsSavedOrReportedBeforeItsChunkIsFound() {
+        for (boolean reported : new boolean[] {false, true}) {
+            CrashTest test = replay((store, done) -> {
+                try (BlobUpload upload = store.beginUpload(key("film"))) {
+                    upload.write(0, ByteBuffer.allocate(4096));
+                    store.put(key("first"), key(1));
+                    if (reported) {
+                        done.accept("second");
+                    } else {
+                        store.put(key("second"), key(1));
+                    }
+                    upload.write(1, ByteBuffer.allocate(4096));
+                    upload.commit();
+                }
+            });
+            String failure = failure(
+                    test,
+                    (store, done) -> chunksExist(store, store.contains(key("second")) || !done.isEmpty() ? 2 : 0));
+            assertFinds(reported ? "killed after the call of done" : "killed after the write", failure);
+            assertFinds("confirmed by a real kill", failure);
+        }
+    }
+
+    @Test
+    void sleepBeforeAnEarlyReportHidesNothing() {
+        CrashTest test = replay((store, done) -> {
+            store.put(key("a"), key("1"));
+            store.put(key("b"), key("1"));
+            var unused = store.putAsync(key("c"), key("1"));
+            Thread.sleep(20); // the application's own work
+            done.accept("c");
+        });
+        assertFinds("lost c", failure(test, ReplayCrashIT::allDoneExist));
+    }
+
+    @Test
+    void checkThatBlocksFailsWithItsStack() {
+        CrashTest test = replay((store, done) -> store.put(key("a"), key("1"))).timeout(Duration.ofSeconds(3));
+        AtomicBoolean first = new AtomicBoolean(true);
+        String failure = failure(test, (store, done) -> {
+            if (first.getAndSet(false)) {
+                new CountDownLatch(1).await();
+            }
+        });
+        assertFinds("(?s)the check did not return within 15000 ms.*CountDownLatch.await", failure);
     }
 
     @Test
