@@ -46,7 +46,9 @@ final class PageText {
         List<String> figures = comparison.run().measurements().stream()
                 .flatMap(one -> one.figures().keySet().stream())
                 .toList();
-        return !figures.isEmpty() && figures.stream().noneMatch(name -> name.endsWith(Results.COMPILING_SHARE));
+        return comparison.topic() != Comparison.Topic.STEADY
+                && !figures.isEmpty()
+                && figures.stream().noneMatch(name -> name.endsWith(Results.COMPILING_SHARE));
     }
 
     private static List<String> distinct(List<Comparison> comparisons, Function<Comparison, String> text) {
