@@ -8,10 +8,7 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.engine.io.DurableFiles;
-import io.stave.engine.io.RealDirectory;
-import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.StoreFiles;
-import io.stave.engine.segments.StoreLock;
 import io.stave.server.cluster.machine.Directories;
 import io.stave.server.cluster.machine.NodeHost;
 import io.stave.server.cluster.node.ShardDirectories;
@@ -132,10 +129,7 @@ public final class RepairedStores {
     private static void restartLog(GroupContext replica) throws IOException, InterruptedException {
         Path data = ReplicaStateMachine.data(replica.root());
         long applied;
-        // The wall clock may be ahead of the log's, and must not expire keys.
-        Options unchanged =
-                Options.defaults().mergePolicy(MergePolicy.manual()).clock(InstantSource.fixed(Instant.EPOCH));
-        try (Stave store = Stave.open(data, unchanged)) {
+        try (Stave store = openUnchanged(data)) {
             applied = ReplicaState.of(store).index();
         }
         if (applied == 0) {
@@ -152,10 +146,14 @@ public final class RepairedStores {
     }
 
     /** Throws if another server is running in the same directory. */
-    private static void requireUnused(Path store) throws IOException {
-        try (StoreDirectory directory = RealDirectory.open(store)) {
-            StoreLock.acquire(directory).close();
-        }
+    private static void requireUnused(Path store) {
+        openUnchanged(store).close();
+    }
+
+    /** The wall clock may be ahead of the log's, and must not expire keys. */
+    private static Stave openUnchanged(Path store) {
+        return Stave.open(
+                store, Options.defaults().mergePolicy(MergePolicy.manual()).clock(InstantSource.fixed(Instant.EPOCH)));
     }
 
     private static Path lastSnapshot(Path replica) throws IOException {

@@ -91,7 +91,8 @@ public final class Rejoin {
                     Reason.UNAVAILABLE,
                     "a repair has dropped records that only this node's peers have, and it can rejoin only once "
                             + (members / 2 + 1) + " of them respond, but " + peers + " did. Start them first. To run"
-                            + " without those records, move the directory 'quarantine' out of the repaired store");
+                            + " without those records, which only makes sense if the peers have lost them too, move the"
+                            + " directory 'quarantine' out of the repaired store");
         }
     }
 
