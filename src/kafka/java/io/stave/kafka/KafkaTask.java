@@ -7,6 +7,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.processor.StateStoreContext;
 import org.apache.kafka.streams.processor.internals.AbstractProcessorContext;
+import org.apache.kafka.streams.processor.internals.GlobalProcessorContextImpl;
 import org.apache.kafka.streams.processor.internals.GlobalStateManagerImpl;
 import org.apache.kafka.streams.processor.internals.ProcessorStateManager;
 import org.apache.kafka.streams.processor.internals.ProcessorStateManager.StateStoreMetadata;
@@ -46,7 +47,7 @@ final class KafkaTask {
     }
 
     boolean global() {
-        return context != null && context.taskType() == TaskType.GLOBAL;
+        return context instanceof GlobalProcessorContextImpl; // taskType() fails without a state manager
     }
 
     /** Whether the restore has ended or, in a standby task, reached the end of the changelog. */

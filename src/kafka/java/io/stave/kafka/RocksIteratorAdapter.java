@@ -12,7 +12,7 @@ import org.rocksdb.RocksIterator;
 
 /**
  * Presents an iterator as RocksDB's, for {@link KafkaRelease#CASTS_TO_ROCKS_DB}. It overrides every method that Kafka
- * calls, so the native handles are never used. Older versions of RocksDB load their native library all the same.
+ * calls, so the native handles are never used. RocksDB's constructor needs the native library all the same.
  */
 final class RocksIteratorAdapter extends RocksIterator {
     private final KeyValueIterator<Bytes, byte[]> entries;
@@ -33,6 +33,7 @@ final class RocksIteratorAdapter extends RocksIterator {
         Method onClose = type.getDeclaredMethod("onClose", Runnable.class);
         constructor.setAccessible(true);
         onClose.setAccessible(true);
+        RocksDB.loadLibrary();
         Object iterator = constructor.newInstance(store, new RocksIteratorAdapter(entries), true);
         onClose.invoke(iterator, (Runnable) () -> {});
         return iterator;

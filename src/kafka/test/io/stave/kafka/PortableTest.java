@@ -176,7 +176,7 @@ class PortableTest {
     }
 
     @Test
-    void rangeQueryOnAPlainStoreInATableWorksOrNamesTheRemedy() {
+    void rangeQueryOnAPlainStoreInATableWorks() {
         try (TopologyTestDriver driver = driver(builder ->
                 builder.table(INPUT.topic(), Materialized.as(StaveStores.persistentKeyValueStore("table"))))) {
             List.of("a", "b", "c").forEach(key -> input(driver).pipeInput(key, key));
