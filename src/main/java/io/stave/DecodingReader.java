@@ -7,14 +7,8 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Applies a key codec and a value codec to the reads of a key space. {@link TypedStave} and {@link TransactionTable}
- * add the writes.
- *
- * <p>The public methods must not be final: only then does the compiler give those subclasses the bridge methods that
- * reflection from other packages needs.
- */
-class DecodingReader<K, V> implements TypedReader<K, V> {
+/** Applies a key codec and a value codec to the reads of a key space. */
+final class DecodingReader<K, V> implements TypedReader<K, V> {
     private final KeySpaceReader space;
     private final Codec<K> keys;
     private final Codec<V> values;

@@ -2,6 +2,7 @@ package io.stave;
 
 import io.stave.internal.Bounds;
 import java.time.Instant;
+import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -30,26 +31,67 @@ import org.jspecify.annotations.Nullable;
  * @param <V> the value type
  * @since 0.7
  */
-public final class TransactionTable<K, V> extends DecodingReader<K, V> implements TypedReader<K, V> {
+public final class TransactionTable<K, V> implements TypedReader<K, V> {
 
     private static final WriteOptions KEEP_EXPIRY = WriteOptions.defaults().keepExpiry(true);
 
     private final Transaction tx;
     private final TypedStave<K, V> table;
+    private final TypedReader<K, V> reader;
 
     /** Whether this is a key space, any of whose values can be a counter. */
     private final boolean raw;
 
     TransactionTable(Transaction tx, TypedStave<K, V> table, boolean raw) {
-        super(table.space().in(tx), table);
         this.tx = tx;
         this.table = table;
+        this.reader = table.in(tx);
         this.raw = raw;
+    }
+
+    @Override
+    public @Nullable V get(K key) {
+        return reader.get(key);
     }
 
     /** {@return the value of a key, or {@code defaultValue} if the key is absent} */
     public V getOrDefault(K key, V defaultValue) {
         return tx.getOrDefault(table, key, defaultValue);
+    }
+
+    @Override
+    public List<@Nullable V> getAll(List<? extends K> keys) {
+        return reader.getAll(keys);
+    }
+
+    @Override
+    public @Nullable TypedEntry<K, V> getEntry(K key) {
+        return reader.getEntry(key);
+    }
+
+    @Override
+    public boolean contains(K key) {
+        return reader.contains(key);
+    }
+
+    @Override
+    public TypedRange<K, V> range(@Nullable K from, @Nullable K to) {
+        return reader.range(from, to);
+    }
+
+    @Override
+    public TypedRange<K, V> prefix(K prefix) {
+        return reader.prefix(prefix);
+    }
+
+    @Override
+    public <P> TypedRange<K, V> prefix(P prefix, Codec<P> codec) {
+        return reader.prefix(prefix, codec);
+    }
+
+    @Override
+    public <A, B> TypedRange<K, V> prefix(A first, Codec<A> firstCodec, B second, Codec<B> secondCodec) {
+        return reader.prefix(first, firstCodec, second, secondCodec);
     }
 
     /** Sets the value of a key. This does not count as a read, unless the options keep the expiry. */
@@ -162,17 +204,17 @@ public final class TransactionTable<K, V> extends DecodingReader<K, V> implement
 
     /** Deletes the keys that {@link #prefix(Object)} matches, like {@link #deleteRange}. */
     public long deletePrefix(K prefix) {
-        return deleteEncodedPrefix(keys().encode(prefix));
+        return deleteEncodedPrefix(table.keys().encode(prefix));
     }
 
     /** Deletes the keys that {@link #prefix(Object, Codec)} matches, like {@link #deleteRange}. */
     public <P> long deletePrefix(P prefix, Codec<P> codec) {
-        return deleteEncodedPrefix(encodePrefix(prefix, codec));
+        return deleteEncodedPrefix(table.reader().encodePrefix(prefix, codec));
     }
 
     /** Deletes the keys that {@link #prefix(Object, Codec, Object, Codec)} matches, like {@link #deleteRange}. */
     public <A, B> long deletePrefix(A first, Codec<A> firstCodec, B second, Codec<B> secondCodec) {
-        return deleteEncodedPrefix(encodePrefix(first, firstCodec, second, secondCodec));
+        return deleteEncodedPrefix(table.reader().encodePrefix(first, firstCodec, second, secondCodec));
     }
 
     /** Deletes all keys, like {@link #deleteRange}. */
@@ -190,6 +232,6 @@ public final class TransactionTable<K, V> extends DecodingReader<K, V> implement
     }
 
     private byte[] storeKey(K key) {
-        return table.space().key(keys().encode(key));
+        return table.space().key(table.keys().encode(key));
     }
 }

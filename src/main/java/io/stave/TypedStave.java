@@ -1,6 +1,7 @@
 package io.stave;
 
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -21,18 +22,23 @@ import org.jspecify.annotations.Nullable;
  * @param <V> the value type
  * @since 0.2
  */
-public final class TypedStave<K, V> extends DecodingReader<K, V> implements TypedReader<K, V> {
+public final class TypedStave<K, V> implements TypedReader<K, V> {
 
     private final Stave store;
     private final KeySpace space;
+    private final DecodingReader<K, V> reader;
+    private final Codec<K> keys;
+    private final Codec<V> values;
     private final ConcurrentMap<K, V> map;
     private final boolean counters;
 
     TypedStave(Stave store, KeySpace space, Codec<K> keys, Codec<V> values) {
-        super(space, keys, values);
         this.store = store;
         this.space = space;
-        this.map = new TypedMap<>(store, space, keys(), values());
+        this.reader = new DecodingReader<>(space, keys, values);
+        this.keys = reader.keys();
+        this.values = reader.values();
+        this.map = new TypedMap<>(store, space, this.keys, this.values);
         this.counters = Codec.LONG.equals(values);
     }
 
@@ -52,7 +58,27 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
      * @since 0.5
      */
     public TypedReader<K, V> in(ReadView view) {
-        return new DecodingReader<>(space.in(view), this);
+        return new DecodingReader<>(space.in(view), reader);
+    }
+
+    @Override
+    public @Nullable V get(K key) {
+        return reader.get(key);
+    }
+
+    @Override
+    public List<@Nullable V> getAll(List<? extends K> keys) {
+        return reader.getAll(keys);
+    }
+
+    @Override
+    public @Nullable TypedEntry<K, V> getEntry(K key) {
+        return reader.getEntry(key);
+    }
+
+    @Override
+    public boolean contains(K key) {
+        return reader.contains(key);
     }
 
     /**
@@ -64,7 +90,7 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
      * @return the version of this write
      */
     public long put(K key, V value, WriteOptions options) {
-        return space.put(keys().encode(key), values().encode(value), options);
+        return space.put(keys.encode(key), values.encode(value), options);
     }
 
     /** Calls {@link #put(Object, Object, WriteOptions)} with the default options. */
@@ -101,7 +127,7 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
      * @return the version of this write, or {@link Stave#NO_VERSION} if the key was absent
      */
     public long delete(K key) {
-        return space.delete(keys().encode(key));
+        return space.delete(keys.encode(key));
     }
 
     /**
@@ -110,7 +136,7 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
      * @since 0.7
      */
     public long delete(K key, WriteOptions options) {
-        return space.delete(keys().encode(key), options);
+        return space.delete(keys.encode(key), options);
     }
 
     /**
@@ -122,7 +148,7 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
      * @since 0.4
      */
     public long delete(K key, long expectedVersion) {
-        return store.delete(space.key(keys().encode(key)), expectedVersion);
+        return store.delete(space.key(keys.encode(key)), expectedVersion);
     }
 
     /**
@@ -131,7 +157,7 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
      * @since 0.7
      */
     public long delete(K key, long expectedVersion, WriteOptions options) {
-        return space.delete(keys().encode(key), expectedVersion, options);
+        return space.delete(keys.encode(key), expectedVersion, options);
     }
 
     /**
@@ -146,7 +172,7 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
      * @since 0.4
      */
     public long compareAndSet(K key, long expectedVersion, V value, WriteOptions options) {
-        return space.compareAndSet(keys().encode(key), expectedVersion, values().encode(value), options);
+        return space.compareAndSet(keys.encode(key), expectedVersion, values.encode(value), options);
     }
 
     /**
@@ -170,10 +196,10 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
      */
     public @Nullable V update(K key, UnaryOperator<@Nullable V> function, WriteOptions options) {
         return decodeValue(space.update(
-                keys().encode(key),
+                keys.encode(key),
                 current -> {
                     V next = function.apply(decodeValue(current));
-                    return next == null ? null : values().encode(next);
+                    return next == null ? null : values.encode(next);
                 },
                 options));
     }
@@ -199,7 +225,7 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
      */
     public long increment(K key, long by, WriteOptions options) {
         checkCounters();
-        return space.increment(keys().encode(key), by, options);
+        return space.increment(keys.encode(key), by, options);
     }
 
     /**
@@ -220,7 +246,7 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
      * @since 0.6
      */
     public long setExpiry(K key, @Nullable Instant expiry) {
-        return store.setExpiry(space.key(keys().encode(key)), expiry);
+        return store.setExpiry(space.key(keys.encode(key)), expiry);
     }
 
     /**
@@ -229,7 +255,7 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
      * @since 0.7
      */
     public long setExpiry(K key, @Nullable Instant expiry, WriteOptions options) {
-        return space.setExpiry(keys().encode(key), expiry, options);
+        return space.setExpiry(keys.encode(key), expiry, options);
     }
 
     /**
@@ -259,7 +285,7 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
      * @since 0.6
      */
     public long deletePrefix(K prefix) {
-        return space.deletePrefix(keys().encode(prefix));
+        return space.deletePrefix(keys.encode(prefix));
     }
 
     /**
@@ -268,7 +294,7 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
      * @since 0.7
      */
     public long deletePrefix(K prefix, WriteOptions options) {
-        return space.deletePrefix(keys().encode(prefix), options);
+        return space.deletePrefix(keys.encode(prefix), options);
     }
 
     /**
@@ -277,7 +303,7 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
      * @since 0.6
      */
     public <P> long deletePrefix(P prefix, Codec<P> codec) {
-        return space.deletePrefix(encodePrefix(prefix, codec));
+        return space.deletePrefix(reader.encodePrefix(prefix, codec));
     }
 
     /**
@@ -286,7 +312,7 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
      * @since 0.7
      */
     public <P> long deletePrefix(P prefix, Codec<P> codec, WriteOptions options) {
-        return space.deletePrefix(encodePrefix(prefix, codec), options);
+        return space.deletePrefix(reader.encodePrefix(prefix, codec), options);
     }
 
     /**
@@ -295,7 +321,7 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
      * @since 0.6
      */
     public <A, B> long deletePrefix(A first, Codec<A> firstCodec, B second, Codec<B> secondCodec) {
-        return space.deletePrefix(encodePrefix(first, firstCodec, second, secondCodec));
+        return space.deletePrefix(reader.encodePrefix(first, firstCodec, second, secondCodec));
     }
 
     /**
@@ -305,7 +331,7 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
      */
     public <A, B> long deletePrefix(
             A first, Codec<A> firstCodec, B second, Codec<B> secondCodec, WriteOptions options) {
-        return space.deletePrefix(encodePrefix(first, firstCodec, second, secondCodec), options);
+        return space.deletePrefix(reader.encodePrefix(first, firstCodec, second, secondCodec), options);
     }
 
     /**
@@ -335,6 +361,26 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
         return space.size();
     }
 
+    @Override
+    public TypedRange<K, V> range(@Nullable K from, @Nullable K to) {
+        return reader.range(from, to);
+    }
+
+    @Override
+    public TypedRange<K, V> prefix(K prefix) {
+        return reader.prefix(prefix);
+    }
+
+    @Override
+    public <P> TypedRange<K, V> prefix(P prefix, Codec<P> codec) {
+        return reader.prefix(prefix, codec);
+    }
+
+    @Override
+    public <A, B> TypedRange<K, V> prefix(A first, Codec<A> firstCodec, B second, Codec<B> secondCodec) {
+        return reader.prefix(first, firstCodec, second, secondCodec);
+    }
+
     /**
      * {@return the changes of all keys, as {@link KeySpace#changes} returns them}
      *
@@ -351,7 +397,7 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
      * @since 0.4
      */
     public TypedChanges<K, V> changes(K prefix) {
-        return new TypedChanges<>(this, space.changes(keys().encode(prefix)));
+        return new TypedChanges<>(this, space.changes(keys.encode(prefix)));
     }
 
     /**
@@ -377,9 +423,12 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
         return map;
     }
 
-    @Override
     KeySpace space() {
         return space;
+    }
+
+    DecodingReader<K, V> reader() {
+        return reader;
     }
 
     void checkCounters() {
@@ -390,6 +439,19 @@ public final class TypedStave<K, V> extends DecodingReader<K, V> implements Type
     }
 
     byte @Nullable [] encodeBound(@Nullable K bound) {
-        return bound == null ? null : keys().encode(bound);
+        return bound == null ? null : keys.encode(bound);
+    }
+
+    Codec<K> keys() {
+        return keys;
+    }
+
+    Codec<V> values() {
+        return values;
+    }
+
+    @Nullable
+    V decodeValue(byte @Nullable [] value) {
+        return reader.decodeValue(value);
     }
 }

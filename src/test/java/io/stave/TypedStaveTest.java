@@ -9,8 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.engine.Engine;
 import io.stave.engine.io.SimulatedDirectory;
-import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -306,15 +304,5 @@ class TypedStaveTest {
         assertFalse(store.apply(batch).applied());
         assertFalse(
                 store.apply(new Batch().require(space, key, Stave.NO_VERSION)).applied());
-    }
-
-    /** Reflection from another package cannot call a method that a package-private class declares. */
-    @Test
-    void inheritedReadsAreAccessibleByReflection() {
-        for (Class<?> view : List.of(TypedStave.class, TransactionTable.class)) {
-            for (Method method : view.getMethods()) {
-                assertTrue(Modifier.isPublic(method.getDeclaringClass().getModifiers()), method::toString);
-            }
-        }
     }
 }
