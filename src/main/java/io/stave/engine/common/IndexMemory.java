@@ -44,6 +44,11 @@ public final class IndexMemory {
         return used.get() < limit - limit / 16;
     }
 
+    /** Whether leaves may take memory that only saves time. It must not be what eviction has just freed. */
+    public boolean hasSpareRoom() {
+        return used.get() < limit - limit / 12;
+    }
+
     /** Evicts some leaves of the largest index, without waiting for its writers. Returns {@link #hasRoom}. */
     public boolean evict() {
         users.stream().max(Comparator.comparingLong(User::bytes)).ifPresent(User::evict);

@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All keys of one interval, sorted, with their expiries. It has no locations, so merges do not affect it. The keys are
- * packed into one array, without the prefix that the bounds share. Immutable.
+ * All keys of one interval, sorted, with their expiries. The keys are packed into one array, without the prefix that
+ * the bounds share. Immutable, except for the {@link LeafLocations} that it may have.
  */
 public final class Leaf {
 
@@ -57,6 +57,9 @@ public final class Leaf {
 
     private final Validity validity;
 
+    /** Always null if a key expires, because sweeps do not report to the index. */
+    private final @Nullable LeafLocations locations;
+
     private Leaf(
             byte[] from,
             byte @Nullable [] to,
@@ -64,7 +67,8 @@ public final class Leaf {
             byte[] suffixes,
             int[] ends,
             long @Nullable [] expiries,
-            Validity validity) {
+            Validity validity,
+            @Nullable LeafLocations locations) {
         this.from = from;
         this.to = to;
         this.prefix = prefix;
@@ -72,6 +76,7 @@ public final class Leaf {
         this.ends = ends;
         this.expiries = expiries;
         this.validity = validity;
+        this.locations = expiries == null ? locations : null;
     }
 
     /** Creates the leaf from {@code from}, inclusive, to {@code to}, exclusive or null. The items are sorted. */
@@ -93,7 +98,7 @@ public final class Leaf {
             byte[] key = items.get(i).key;
             System.arraycopy(key, prefix, suffixes, ends[i] - (key.length - prefix), key.length - prefix);
         }
-        return new Leaf(from, to, prefix, suffixes, ends, expiries, validity);
+        return new Leaf(from, to, prefix, suffixes, ends, expiries, validity, null);
     }
 
     public byte[] from() {
@@ -106,6 +111,14 @@ public final class Leaf {
 
     public Validity validity() {
         return validity;
+    }
+
+    public @Nullable LeafLocations locations() {
+        return locations;
+    }
+
+    public boolean hasExpiries() {
+        return expiries != null;
     }
 
     public int count() {
@@ -167,7 +180,8 @@ public final class Leaf {
     }
 
     /**
-     * Returns this leaf after a change, or null if there is nothing to do yet.
+     * Returns this leaf after a change, or null if there is nothing to do yet. Forgets the location of an overwritten
+     * key.
      *
      * @param visible whether reads see the change. Until then, nothing that could hide the key is applied
      */
@@ -180,6 +194,9 @@ public final class Leaf {
         if (at < 0) {
             return inserted(-at - 1, change, validity.after(change.sequence(), false));
         }
+        if (locations != null) {
+            locations.forget(at);
+        }
         long old = expiry(at);
         boolean shortens = change.expiry() != NO_EXPIRY && (old == NO_EXPIRY || change.expiry() < old);
         if (old == change.expiry() || (shortens && !visible)) {
@@ -187,7 +204,7 @@ public final class Leaf {
         }
         long[] changed = expiries == null ? new long[ends.length] : expiries.clone();
         changed[at] = change.expiry();
-        return new Leaf(from, to, prefix, suffixes, ends, changed, validity.after(change.sequence(), true));
+        return new Leaf(from, to, prefix, suffixes, ends, changed, validity.after(change.sequence(), true), null);
     }
 
     private Leaf inserted(int at, KeyChange put, Validity next) {
@@ -201,15 +218,25 @@ public final class Leaf {
         for (int i = at; i < newEnds.length; i++) {
             newEnds[i] = start(i) + length;
         }
-        long[] newExpiries = expiries == null && put.expiry() == NO_EXPIRY ? null : new long[newEnds.length];
-        if (newExpiries != null) {
-            if (expiries != null) {
-                System.arraycopy(expiries, 0, newExpiries, 0, at);
-                System.arraycopy(expiries, at, newExpiries, at + 1, ends.length - at);
-            }
-            newExpiries[at] = put.expiry();
-        }
-        return new Leaf(from, to, prefix, longer, newEnds, newExpiries, next);
+        long[] newExpiries = expiries == null && put.expiry() == NO_EXPIRY
+                ? null
+                : inserted(expiries == null ? new long[ends.length] : expiries, at, put.expiry());
+        return new Leaf(
+                from,
+                to,
+                prefix,
+                longer,
+                newEnds,
+                newExpiries,
+                next,
+                locations == null ? null : locations.inserted(at));
+    }
+
+    static long[] inserted(long[] array, int at, long value) {
+        long[] longer = Arrays.copyOf(array, array.length + 1);
+        System.arraycopy(array, at, longer, at + 1, array.length - at);
+        longer[at] = value;
+        return longer;
     }
 
     private Leaf without(int at, Validity next) {
@@ -221,17 +248,31 @@ public final class Leaf {
         for (int i = at; i < newEnds.length; i++) {
             newEnds[i] = ends[i + 1] - length;
         }
-        long[] newExpiries = null;
-        if (expiries != null) {
-            newExpiries = Arrays.copyOf(expiries, newEnds.length);
-            System.arraycopy(expiries, at + 1, newExpiries, at, newEnds.length - at);
-        }
-        return new Leaf(from, to, prefix, shorter, newEnds, newExpiries, next);
+        long[] newExpiries = expiries == null ? null : without(expiries, at);
+        return new Leaf(
+                from,
+                to,
+                prefix,
+                shorter,
+                newEnds,
+                newExpiries,
+                next,
+                locations == null ? null : locations.without(at));
+    }
+
+    static long[] without(long[] array, int at) {
+        long[] shorter = Arrays.copyOf(array, array.length - 1);
+        System.arraycopy(array, at + 1, shorter, at, shorter.length - at);
+        return shorter;
     }
 
     /** Returns the same keys, only for the readers that this validity also admits. */
     Leaf valid(Validity other) {
-        return new Leaf(from, to, prefix, suffixes, ends, expiries, validity.and(other));
+        return new Leaf(from, to, prefix, suffixes, ends, expiries, validity.and(other), null);
+    }
+
+    Leaf withLocations(@Nullable LeafLocations other) {
+        return new Leaf(from, to, prefix, suffixes, ends, expiries, validity, other);
     }
 
     /** Leaves out the keys that have expired by this time. */
@@ -299,6 +340,7 @@ public final class Leaf {
     /** The estimated heap that the leaf takes. */
     long bytes() {
         long perKey = expiries == null ? Integer.BYTES : Integer.BYTES + Long.BYTES;
-        return OVERHEAD + from.length + (to == null ? 0 : to.length) + suffixes.length + perKey * count();
+        long keys = from.length + (to == null ? 0 : to.length) + suffixes.length + perKey * count();
+        return OVERHEAD + keys + (locations == null ? 0 : locations.bytes());
     }
 }

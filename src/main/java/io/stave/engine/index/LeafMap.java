@@ -135,6 +135,18 @@ final class LeafMap {
         }
     }
 
+    /** Returns a leaf that has the same keys and can hold locations, or this one if it has been replaced. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
+    Leaf addLocations(Leaf leaf, int segment) {
+        Slot slot = slots.last(leaf.from(), true);
+        if (slot == null || slot.leaf != leaf) {
+            return leaf;
+        }
+        Leaf located = leaf.withLocations(new LeafLocations(leaf.count(), segment));
+        update(slot, located);
+        return located;
+    }
+
     /** Replaces a leaf by one with the same bounds. */
     private void update(Slot slot, Leaf leaf) {
         long growth = leaf.bytes() - slot.leaf.bytes();
@@ -193,7 +205,9 @@ final class LeafMap {
             Slot next = slots.firstAfter(hand);
             Slot slot = next == null ? Objects.requireNonNull(slots.firstAfter(null)) : next;
             hand = slot.leaf.from();
-            if (slot.referenced) {
+            if (slot.leaf.locations() != null) { // a missing leaf costs a scan far more than missing locations
+                update(slot, slot.leaf.withLocations(null));
+            } else if (slot.referenced) {
                 slot.referenced = false;
             } else {
                 remove(slot);

@@ -2,6 +2,7 @@ package io.stave.engine.index;
 
 import io.stave.engine.common.IndexMemory;
 import io.stave.engine.common.IndexSettings;
+import io.stave.engine.keydir.Location;
 import io.stave.engine.lock.Mutex;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -113,6 +114,47 @@ public final class RangeIndex implements IndexMemory.User {
     /** Drops the keys of a leaf that have expired by this time, unless a writer is busy. */
     public void dropExpired(Leaf leaf, long time) {
         shrink(() -> leaves.dropExpired(leaf.from(), time));
+    }
+
+    /**
+     * Remembers where a scan has found the keys of a leaf, unless a write has been published since or is in flight.
+     *
+     * @param since the {@link #stamp} before the scan found the leaf
+     * @param found has bit i set if {@code at[i]} is the location of key number {@code first + i * step}
+     * @return the leaf with which the scan continues, which has the same keys
+     */
+    public Leaf remember(Leaf leaf, long since, int first, int step, Location[] at, int found) {
+        boolean possible = leaf.locations() != null || (!leaf.hasExpiries() && memory.hasSpareRoom());
+        if (!possible || !tryLockAt(since)) {
+            return leaf;
+        }
+        try {
+            Leaf located = leaf.locations() != null
+                    ? leaf
+                    : leaves.addLocations(leaf, at[Integer.numberOfTrailingZeros(found)].segment);
+            LeafLocations locations = located.locations();
+            for (int rest = found; rest != 0 && locations != null; rest &= rest - 1) {
+                int i = Integer.numberOfTrailingZeros(rest);
+                locations.set(first + i * step, at[i]);
+            }
+            return located;
+        } catch (OutOfMemoryError e) {
+            clear();
+            return leaf;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private boolean tryLockAt(long since) {
+        if (stamp != since || !lock.tryLock()) {
+            return false;
+        }
+        if (stamp == since) {
+            return true;
+        }
+        lock.unlock();
+        return false;
     }
 
     /** Drops keys or leaves outside a group, unless a writer is busy. */

@@ -67,9 +67,9 @@ final class CursorReadAhead {
         if (reads.isWorthwhile()) {
             window = reads.fetch(keys.peek((int) Math.min(windowSize(), ReadAhead.MAX_KEYS)));
             next = 0;
-        } else if (keys.located() == null) {
+        } else if (keys instanceof IndexedKeys indexed && keys.located() == null) {
             List<byte[]> coming = keys.peek((int) Math.min(windowSize(), ReadPath.PREFETCH_BATCH));
-            early = keys.isExact() ? reads.read(coming) : new Entry[reads.warm(coming)];
+            early = keys.isExact() ? reads.read(coming, indexed) : new Entry[reads.warm(coming)];
             nextEarly = 0;
         }
     }

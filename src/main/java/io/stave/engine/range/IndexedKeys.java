@@ -1,7 +1,10 @@
 package io.stave.engine.range;
 
 import io.stave.engine.index.Leaf;
+import io.stave.engine.index.LeafLocations;
 import io.stave.engine.index.RangeIndex;
+import io.stave.engine.keydir.Location;
+import io.stave.engine.read.ReadAhead;
 import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -13,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Reads the keys of a range from the leaves of the {@link RangeIndex}. At the first gap that it may not fill, or a leaf
  * that is too new for its reader, it continues in the segments for the rest of the range.
  */
-public final class IndexedKeys extends CandidateKeys {
+public final class IndexedKeys extends CandidateKeys implements ReadAhead.KnownLocations {
 
     /** The sequence of a reader that sees the latest writes. */
     static final long LATEST = Long.MAX_VALUE;
@@ -136,6 +139,18 @@ public final class IndexedKeys extends CandidateKeys {
             }
         }
         return keys;
+    }
+
+    /** The positions are those of {@link #peek}, which skips no key of a leaf that has locations. */
+    @Override
+    public boolean get(int i, Location into) {
+        LeafLocations locations = Objects.requireNonNull(leaf).locations();
+        return locations != null && locations.get(next + (i - 1) * step, into);
+    }
+
+    @Override
+    public void learn(Location[] at, int found) {
+        leaf = index.remember(Objects.requireNonNull(leaf), stamp, next - step, step, at, found);
     }
 
     @Override

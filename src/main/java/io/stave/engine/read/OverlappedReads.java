@@ -11,6 +11,7 @@ import io.stave.engine.io.Mapping;
 import io.stave.engine.io.PerThread;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.read.ReadAhead.KnownLocations;
 import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.RecordReader;
 import io.stave.engine.segments.Segment;
@@ -27,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  *   hash all keys --&gt; touch all slots --&gt; look up all --&gt; touch all records --&gt; copy and verify each
  * </pre>
  *
- * Errors are left for an ordinary read to report. Each thread has its own instance.
+ * A key with a {@link KnownLocations known location} skips the first three stages. Errors are left for an ordinary read
+ * to report. Each thread has its own instance.
  */
 final class OverlappedReads {
 
@@ -37,7 +39,7 @@ final class OverlappedReads {
     private static final int MAX_TOUCHED_BYTES = 256;
 
     /** Bounds the work that is wasted on entries which are never used. */
-    private static final int MAX_READ_BYTES = 2048;
+    private static final int MAX_READ_BYTES = 2047;
 
     private final RecordReader reader = new RecordReader();
 
@@ -65,28 +67,36 @@ final class OverlappedReads {
 
     /** Returns how many keys it has covered. Stops short of the last stage if {@code entries} is null. */
     int warm(
-            ReadPath path, ReaderEpoch epoch, ColdReads cold, List<byte[]> keys, @Nullable Entry @Nullable [] entries) {
+            ReadPath path,
+            ReaderEpoch epoch,
+            ColdReads cold,
+            List<byte[]> keys,
+            @Nullable KnownLocations known,
+            @Nullable Entry @Nullable [] entries) {
         int count = Math.min(keys.size(), PREFETCH_BATCH);
-        for (int i = 0; i < count; i++) {
-            Fingerprint fingerprint = path.fingerprint(KeyBytes.of(keys.get(i)));
-            highs[i] = fingerprint.high;
-            lows[i] = fingerprint.low;
-        }
+        int learned = 0;
         int slot = epoch.enter();
         try {
             ReadPath.View view = path.view();
+            int unknown = recall(path, view, keys, count, known);
             long sum = 0;
-            for (int i = 0; i < count; i++) {
-                sum += view.keydir().prefetch(highs[i]);
+            for (int rest = unknown; rest != 0; rest &= rest - 1) {
+                sum += view.keydir().prefetch(highs[Integer.numberOfTrailingZeros(rest)]);
             }
+            // A record that is only touched gets a second read, which would spoil the sampling of cold ones.
+            boolean touchAll = !cold.mayHaveMisses();
             int cached = 0;
-            for (int i = 0; i < count && !cold.mayHaveMisses(); i++) {
-                cached = locate(view, cold, keys.get(i), i, cached);
+            for (int i = 0; i < count && (touchAll || entries != null) && !cold.recentlyCold(); i++) {
+                if (segments[i] == null && view.find(highs[i], lows[i], KeyBytes.of(keys.get(i)), locations[i])) {
+                    segments[i] = view.segmentOf(locations[i]);
+                }
+                cached = addIfCached(cold, i, cached, touchAll);
             }
-            boolean trusted = !cold.mayHaveMisses(); // otherwise a touch may be a page fault
+            boolean trusted = !cold.recentlyCold(); // otherwise a touch may be a page fault
             touched = sum + MappedCopy.touch(buffers, starts, ends, trusted ? cached : 0);
             for (int i = 0; i < count && trusted && entries != null; i++) {
                 entries[i] = read(keys.get(i), segments[i], locations[i]);
+                learned |= entries[i] == null ? 0 : unknown & (1 << i);
             }
         } catch (StaveException e) {
             // The remaining keys get an ordinary read.
@@ -95,32 +105,54 @@ final class OverlappedReads {
             Arrays.fill(segments, 0, count, null); // so that they can be collected
             Arrays.fill(buffers, 0, count, null);
         }
+        if (known != null && learned != 0) {
+            known.learn(locations, learned);
+        }
         return count;
     }
 
-    /** Looks up key number {@code i}, and returns the number of cached records so far. */
-    private int locate(ReadPath.View view, ColdReads cold, byte[] key, int i, int cached) {
+    /** Sets the segments of the keys whose locations are known. Hashes the other keys, and returns a bit for each. */
+    private int recall(
+            ReadPath path, ReadPath.View view, List<byte[]> keys, int count, @Nullable KnownLocations known) {
+        int unknown = 0;
+        for (int i = 0; i < count; i++) {
+            if (known != null && known.get(i, locations[i])) {
+                segments[i] = view.segments().unreplaced(locations[i].segment);
+            }
+            if (segments[i] == null) {
+                Fingerprint fingerprint = path.fingerprint(KeyBytes.of(keys.get(i)));
+                highs[i] = fingerprint.high;
+                lows[i] = fingerprint.low;
+                unknown |= 1 << i;
+            }
+        }
+        return unknown;
+    }
+
+    /** Adds the record of key number {@code i} to the cached ones or else drops it, and returns their number. */
+    private int addIfCached(ColdReads cold, int i, int cached, boolean touchAll) {
+        Segment segment = segments[i];
         Location at = locations[i];
-        if (!view.find(highs[i], lows[i], KeyBytes.of(key), at)) {
+        if (segment == null || !(touchAll || isReadEarly(segment, at))) {
             return cached;
         }
-        Segment segment = view.segmentOf(at);
         Mapping mapping = segment.mapping();
         if ((long) at.offset + at.length > mapping.length() || cold.isCold(mapping, at.offset, at.length)) {
+            segments[i] = null;
             return cached;
         }
-        segments[i] = segment;
         buffers[cached] = mapping.buffer();
         starts[cached] = at.offset;
         ends[cached] = at.offset + Math.min(at.length, MAX_TOUCHED_BYTES);
         return cached + 1;
     }
 
+    private static boolean isReadEarly(Segment segment, Location at) {
+        return at.length <= MAX_READ_BYTES && (at.flags & Location.BLOB) == 0 && !segment.isCompressed();
+    }
+
     private @Nullable Entry read(byte[] key, @Nullable Segment segment, Location at) {
-        if (segment == null
-                || at.length > MAX_READ_BYTES
-                || (at.flags & Location.BLOB) != 0
-                || segment.isCompressed()) {
+        if (segment == null || !isReadEarly(segment, at)) {
             return null;
         }
         byte[] value = reader.value(segment, at, null, KeyBytes.of(key));

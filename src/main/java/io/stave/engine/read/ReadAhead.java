@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * for main memory ({@link #warm}). Thread-safe.
  *
  * <p>Neither affects a result. Each key is looked up again when its turn comes, and the fetched bytes are used only if
- * it still has the same location. Errors, too, are left for that read to report.
+ * it still has the same location. Only {@link #read} returns entries, and its caller must check that they are current.
+ * Errors are always left for an ordinary read to report.
  */
 public final class ReadAhead {
 
@@ -120,7 +121,17 @@ public final class ReadAhead {
 
     /** Loads the keydir slots and the records of the first few keys into the CPU cache, and returns how many. */
     public int warm(List<byte[]> keys) {
-        return keys.size() == 1 ? 1 : OverlappedReads.ofThread().warm(path, epoch, cold, keys, null);
+        return keys.size() == 1 ? 1 : OverlappedReads.ofThread().warm(path, epoch, cold, keys, null, null);
+    }
+
+    /** Remembers the locations of the keys that are passed to {@link #read}, by their position in its list. */
+    public interface KnownLocations {
+
+        /** Fills in a key's location, or returns false if it is unknown. A merge may have replaced its segment. */
+        boolean get(int i, Location into);
+
+        /** Receives locations from the keydir. {@code found} has bit i set if {@code at[i]} is one of them. */
+        void learn(Location[] at, int found);
     }
 
     /**
@@ -129,9 +140,9 @@ public final class ReadAhead {
      *
      * @return an element for each key that this covers, null unless its record was read
      */
-    public @Nullable Entry[] read(List<byte[]> keys) {
+    public @Nullable Entry[] read(List<byte[]> keys, KnownLocations known) {
         @Nullable Entry[] entries = new Entry[Math.min(keys.size(), ReadPath.PREFETCH_BATCH)];
-        int unused = OverlappedReads.ofThread().warm(path, epoch, cold, keys, entries);
+        int unused = OverlappedReads.ofThread().warm(path, epoch, cold, keys, known, entries);
         return entries;
     }
 

@@ -23,10 +23,12 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,6 +56,9 @@ class RangeIndexConcurrencyTest {
     /** Each thread has the same number of keys here, and moves them atomically. */
     private TypedStave<Integer, Integer> tokens;
 
+    /** These keys are only overwritten, so their leaves keep remembering locations. */
+    private TypedStave<Integer, Integer> counters;
+
     @ParameterizedTest
     @ValueSource(ints = {3000, 1 << 20})
     void noScanMissesOrInventsAKey(int budget) throws Exception {
@@ -64,6 +69,7 @@ class RangeIndexConcurrencyTest {
             store = opened;
             table = store.space("table").typed(Codec.INTEGER, Codec.INTEGER);
             tokens = store.space("tokens").typed(Codec.INTEGER, Codec.INTEGER);
+            counters = store.space("counters").typed(Codec.INTEGER, Codec.INTEGER);
             List<Owner> owners = new ArrayList<>();
             for (int id = 0; id < THREADS; id++) {
                 owners.add(new Owner(id));
@@ -84,6 +90,7 @@ class RangeIndexConcurrencyTest {
         private final int id;
         private final Random random;
         private final NavigableMap<Integer, Long> expiries = new TreeMap<>();
+        private final Map<Integer, Integer> counted = new TreeMap<>();
         private final List<Integer> held = new ArrayList<>();
 
         Owner(int id) {
@@ -103,6 +110,7 @@ class RangeIndexConcurrencyTest {
             for (int step = 0; step < STEPS; step++) {
                 write(step);
                 read();
+                count(step);
             }
         }
 
@@ -129,6 +137,22 @@ class RangeIndexConcurrencyTest {
             if (step % 300 == id) {
                 store.merge();
             }
+        }
+
+        private void count(int step) {
+            int key = random.nextInt(8) * THREADS + id;
+            counters.put(key, step, WriteOptions.defaults().durability(Durability.OS));
+            counted.put(key, step);
+            assertEquals(counted, ownCounters(store));
+            try (Snapshot snapshot = store.snapshot()) {
+                assertEquals(counted, ownCounters(snapshot));
+            }
+        }
+
+        private Map<Integer, Integer> ownCounters(ReadView view) {
+            return counters.in(view).range(null, null).first(KEYS).stream()
+                    .filter(entry -> entry.key() % THREADS == id)
+                    .collect(Collectors.toMap(entry -> entry.key(), entry -> entry.value()));
         }
 
         private void moveToken(int to) {

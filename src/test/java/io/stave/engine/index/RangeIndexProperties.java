@@ -41,8 +41,15 @@ class RangeIndexProperties {
 
     @Property(tries = 8, seed = "5", shrinking = ShrinkingMode.OFF)
     void orderedReadsMatchASortedMap(@ForAll long seed) {
-        new Scenario(seed, 1 << 20).run();
-        new Scenario(seed, 2000).run();
+        new Scenario(seed, 1 << 20, 3).run();
+        new Scenario(seed, 2000, 3).run();
+    }
+
+    /** Only leaves in which no key expires remember locations. */
+    @Property(tries = 4, seed = "6", shrinking = ShrinkingMode.OFF)
+    void orderedReadsMatchASortedMapIfFewKeysExpire(@ForAll long seed) {
+        new Scenario(seed, 1 << 20, 50).run();
+        new Scenario(seed, 6000, 50).run();
     }
 
     private record Value(int number, long expiry) {}
@@ -56,9 +63,11 @@ class RangeIndexProperties {
         private final List<Frozen> snapshots = new ArrayList<>();
         private final Stave store;
         private final KeySpace space;
+        private final int putsPerExpiry;
         private int writes;
 
-        Scenario(long seed, int budget) {
+        Scenario(long seed, int budget, int putsPerExpiry) {
+            this.putsPerExpiry = putsPerExpiry;
             random = new Random(seed);
             Options options = Options.defaults()
                     .segmentLength(8192)
@@ -122,7 +131,7 @@ class RangeIndexProperties {
         }
 
         private WriteOptions put(int key) {
-            long expiry = random.nextInt(3) == 0 ? clock.millis() + random.nextInt(60) : NEVER;
+            long expiry = random.nextInt(putsPerExpiry) == 0 ? clock.millis() + random.nextInt(60) : NEVER;
             model.put(key, new Value(++writes, expiry));
             WriteOptions options = WriteOptions.defaults();
             return expiry == NEVER ? options : options.expiry(Instant.ofEpochMilli(expiry));

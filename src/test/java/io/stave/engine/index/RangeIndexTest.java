@@ -341,6 +341,91 @@ class RangeIndexTest {
         }
     }
 
+    private static List<Long> versions(ReadView view, int from, int to) {
+        return view.range(key(from), key(to)).first(END).stream()
+                .map(Entry::version)
+                .toList();
+    }
+
+    /** Indexes a range, and then lets its leaves learn the locations. */
+    private void locate(int from, int to) {
+        directory.resident(true);
+        index(store, from, to);
+        long keysOnly = indexBytes(store);
+        for (int i = 0; i < 5; i++) {
+            versions(store, from, to);
+        }
+        assertTrue(indexBytes(store) > keysOnly);
+    }
+
+    @Test
+    void overwriteOfALocatedKeyIsSeenByLaterReadersOnly() {
+        locate(0, 30);
+        List<Long> before = versions(store, 0, 30);
+        try (Snapshot earlier = store.snapshot()) {
+            long version = store.put(key(10), VALUE);
+            try (Snapshot later = store.snapshot()) {
+                assertEquals(version, versions(later, 0, 30).get(1));
+            }
+            assertEquals(version, versions(store, 0, 30).get(1));
+            assertEquals(before, versions(earlier, 0, 30));
+        }
+    }
+
+    @Test
+    void locatedKeysAreReadFromTheOutputsOfAMerge() {
+        store.put(key(5000), VALUE);
+        locate(0, 300);
+        List<Long> before = versions(store, 0, 300);
+        store.merge();
+        assertEquals(before, versions(store, 0, 300));
+        assertEquals(before, versions(store, 0, 300));
+    }
+
+    @Test
+    void locationThatAWriteHasOutdatedIsNotRemembered() throws Exception {
+        locate(0, 30);
+        store.put(key(0), VALUE);
+        Thread test = Thread.currentThread();
+        // The scan has looked up its first key when it reaches that key's record.
+        Gate gate = directory.hold(FileOp.TOUCH, name -> !Thread.currentThread().equals(test));
+        Background<?> scan = Background.run(() -> versions(store, 0, 30));
+        long version;
+        try {
+            gate.awaitArrivals(1);
+            version = store.put(key(0), VALUE);
+        } finally {
+            directory.open(gate);
+        }
+        scan.join();
+        assertEquals(version, versions(store, 0, 30).get(0));
+    }
+
+    @Test
+    void evictionTakesLocationsBeforeKeys() {
+        locate(0, 1000);
+        long located = indexBytes(store);
+        long others = memory.limit() - memory.limit() / 16 - located + 1000;
+        memory.add(others);
+        assertTrue(memory.evict());
+        versions(store, 0, 1000);
+        assertTrue(indexBytes(store) < located - 1000, "the locations came back");
+        memory.add(-others);
+        int accesses = fileAccesses();
+        assertEquals(100, keys(store, 0, 1000).size());
+        assertEquals(accesses, fileAccesses());
+    }
+
+    @Test
+    void scansReadAheadAgainOnceTheirRecordsAreCached() {
+        assertEquals(END / 10, versions(store, 0, END).size());
+        directory.resident(true);
+        for (int i = 0; i < 1000; i++) {
+            assertEquals(VALUE.length, store.get(key(0)).length);
+        }
+        locate(0, 30);
+    }
+
     @Test
     void leafThatIsOnlyWrittenIsDropped() {
         index(store, 100, 110);
