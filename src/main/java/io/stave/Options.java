@@ -149,8 +149,8 @@ public final class Options {
     }
 
     /**
-     * Sets the maximum length at which the active segment is sealed and a new one started. Existing segments are
-     * unaffected.
+     * Sets the maximum length at which the active segment is sealed and a new one started. An existing segment that is
+     * longer stays until it is merged, and is then split at this length or 4 MiB, whichever is more.
      *
      * <p>A small store uses shorter segments so that merging needs little extra space: 1/32 of the store's size, or 1/8
      * while it holds almost no garbage, but at least 4 MiB. The length is further capped at 1/32 of the volume, though

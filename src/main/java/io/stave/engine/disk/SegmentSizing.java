@@ -4,6 +4,7 @@ import io.stave.MergePolicy;
 import io.stave.engine.io.PageCache;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
+import java.util.List;
 
 /**
  * Chooses the length of new segments: the configured length, capped at 1/32 of the store (but at least 4 MiB) and at
@@ -77,6 +78,16 @@ public final class SegmentSizing {
         long dead = segments.list().stream().mapToLong(Segment::deadBytes).sum();
         boolean growing = dead < GarbageMarks.low(policy, stored - dead, minGarbage()) / 4;
         return of(stored, growing ? GROWING_SHARES : SHARES);
+    }
+
+    /**
+     * The length limit for the outputs of a merge: at least {@link #now}, which is what merges are planned with. A
+     * longer input is split only if it exceeds the maximum, and into no less than 4 MiB, because each output repeats
+     * the header and up to 128 KiB of dictionary records.
+     */
+    public long ofMerge(List<Segment> inputs) {
+        long longest = inputs.stream().mapToLong(Segment::length).reduce(now(), Math::max);
+        return Math.min(longest, Math.max(maxLength, MIN_LENGTH));
     }
 
     /** Like {@link #now}, for a store of {@code storeBytes}. */

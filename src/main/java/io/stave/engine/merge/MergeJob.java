@@ -57,11 +57,6 @@ final class MergeJob {
     private final MergeProgress progress;
     private final TombstoneRule rule;
     private final InputReader reader;
-
-    /**
-     * The maximum length of an output. It is at least that of the longest input, which a large batch may have extended;
-     * splitting that would only cost another header.
-     */
     private final long outputLength;
 
     /** Until it is copied, an entry identifies its segment by the index in {@link #inputs}, and then by handle. */
@@ -99,21 +94,15 @@ final class MergeJob {
      * Creates a round.
      *
      * @param live all segments of the store
-     * @param segmentLength the target length of a new segment, in bytes
      * @param betweenBatches receives the empty batch, and may free it and wait
      */
-    MergeJob(
-            MergeContext context,
-            List<Segment> inputs,
-            List<Segment> live,
-            long segmentLength,
-            Consumer<HintBatch> betweenBatches) {
+    MergeJob(MergeContext context, List<Segment> inputs, List<Segment> live, Consumer<HintBatch> betweenBatches) {
         this.betweenBatches = betweenBatches;
         this.context = context;
         this.inputs = List.copyOf(inputs);
         this.progress = new MergeProgress(context);
         this.reader = new InputReader(context, progress);
-        this.outputLength = inputs.stream().mapToLong(Segment::length).reduce(segmentLength, Math::max);
+        this.outputLength = context.store().sizing().ofMerge(inputs);
         this.starts = new long[inputs.size()];
         Set<Segment> merged = Set.copyOf(inputs);
         List<Segment> others =

@@ -360,7 +360,7 @@ public final class Merger {
                     pace.progress(share);
                 },
                 logger);
-        return new MergeJob(context, selected, segments.list(), store.sizing().now(), batch -> {
+        return new MergeJob(context, selected, segments.list(), batch -> {
             if (heap.isTurnOver()) {
                 batch.free();
                 heap.awaitNextTurn();

@@ -68,6 +68,20 @@ class SegmentSizingTest {
     }
 
     @Test
+    void mergeOutputIsAsLongAsTheLongestInputWithinTheMaximum() {
+        assertEquals(32 * MIB, outputLength(256 * MIB, MIB));
+        assertEquals(100 * MIB, outputLength(256 * MIB, 100 * MIB));
+        assertEquals(16 * MIB, outputLength(16 * MIB, 100 * MIB));
+        assertEquals(4 * MIB, outputLength(4 * KIB, 100 * MIB), "shorter outputs would mostly hold dictionaries");
+        assertEquals(4 * KIB, outputLength(4 * KIB, KIB));
+    }
+
+    private static long outputLength(long option, long input) {
+        Segment segment = TestSegments.sealed(LogFile.STORE, 2, new SimulatedDirectory().allocate(1), input, 9);
+        return sizing(option, 1000 * 1024 * MIB, 1024 * MIB).ofMerge(List.of(segment));
+    }
+
+    @Test
     void garbageThresholdForMergingScalesWithSegmentSize() {
         assertEquals(16 * MIB, sizing(256 * MIB, 1000 * 1024 * MIB, 64).minGarbage());
         assertEquals(256, sizing(4 * KIB, 1000 * 1024 * MIB, 64).minGarbage());

@@ -61,7 +61,7 @@ class MergeProgressTest extends MergeStores {
                     bytes -> {},
                     shares::add,
                     new StoreLog(directory.path()));
-            MergeJob round = new MergeJob(context, inputs, live, 256 << 10, batch -> {});
+            MergeJob round = new MergeJob(context, inputs, live, batch -> {});
             round.copy();
             round.discard();
             for (int i = 1; i < shares.size(); i++) {
