@@ -119,9 +119,7 @@ public final class StoreOpener {
         if (!deferred) {
             components.backgroundMerge.start();
         }
-        if (!components.settings.inline()) {
-            components.housekeeping.execute(StoreLog::prepare);
-        }
+        components.housekeeping.execute(StoreLog::prepare);
         if (undecided || options.compression() != null) { // compression may not be ready yet
             components.backgroundMerge.wakeToSweep();
         }
