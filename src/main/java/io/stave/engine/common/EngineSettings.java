@@ -1,23 +1,19 @@
 package io.stave.engine.common;
 
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of a store that are not public options.
  *
- * @param scheduler null to run background work on the calling threads, which makes simulations deterministic
  * @param imageKeys the number of keys from which a store saves a keydir image
  * @param clock paces merges and writers
  */
-public record EngineSettings(@Nullable Scheduler scheduler, long imageKeys, NanoClock clock, IndexSettings index) {
+public record EngineSettings(Scheduler scheduler, long imageKeys, NanoClock clock, IndexSettings index) {
 
-    public static final EngineSettings DEFAULT = new EngineSettings(Scheduler.SHARED, 250_000, NanoClock.SYSTEM);
-    public static final EngineSettings INLINE = new EngineSettings(null, DEFAULT.imageKeys, NanoClock.SYSTEM);
-
-    public EngineSettings(@Nullable Scheduler scheduler, long imageKeys, NanoClock clock) {
-        this(scheduler, imageKeys, clock, scheduler == null ? IndexSettings.EAGER : IndexSettings.DEFAULT);
-    }
+    public static final EngineSettings DEFAULT =
+            new EngineSettings(Scheduler.SHARED, 250_000, NanoClock.SYSTEM, IndexSettings.DEFAULT);
+    public static final EngineSettings INLINE =
+            new EngineSettings(Scheduler.INLINE, DEFAULT.imageKeys, NanoClock.SYSTEM, IndexSettings.EAGER);
 
     public static EngineSettings of(boolean inline) {
         return inline ? INLINE : DEFAULT;
@@ -31,8 +27,9 @@ public record EngineSettings(@Nullable Scheduler scheduler, long imageKeys, Nano
         return new EngineSettings(scheduler, imageKeys, clock, other);
     }
 
+    /** Whether the store leaves out work that depends on timing, such as automatic merges. Tests trigger that work. */
     public boolean inline() {
-        return scheduler == null;
+        return scheduler.isInline();
     }
 
     /** Creates a worker whose {@code duty} returns the delay in nanoseconds until its next run. */

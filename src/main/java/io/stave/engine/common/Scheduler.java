@@ -29,6 +29,12 @@ public final class Scheduler {
 
     public static final Scheduler SHARED = new Scheduler(Scheduler::newThread);
 
+    /**
+     * Has no threads and no timer, which makes simulations deterministic. Tasks run at once on the calling thread, and
+     * a duty runs only when it is woken.
+     */
+    public static final Scheduler INLINE = new Scheduler(SHARED.factory);
+
     static final long NEVER = Long.MAX_VALUE;
 
     private static final long ORIGIN = System.nanoTime();
@@ -82,6 +88,10 @@ public final class Scheduler {
         return thread;
     }
 
+    public boolean isInline() {
+        return this == INLINE;
+    }
+
     /** Monotonic, non-negative nanoseconds. */
     public static long now() {
         return System.nanoTime() - ORIGIN;
@@ -110,7 +120,11 @@ public final class Scheduler {
     /** Like {@link #start}, but returns false if there is no thread for the task. */
     public boolean tryRun(String name, Runnable task) {
         try {
-            var unused = start(name, task);
+            if (isInline()) {
+                task.run();
+            } else {
+                var unused = start(name, task);
+            }
             return true;
         } catch (OutOfMemoryError e) {
             return false;
@@ -126,6 +140,7 @@ public final class Scheduler {
     }
 
     void execute(Runnable task) {
+        assert !isInline();
         Pool current = pool;
         try {
             (current == null ? pool() : current).executor.execute(task);

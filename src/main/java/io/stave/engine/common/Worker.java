@@ -32,7 +32,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
 
     private final String name;
     private final BackgroundErrorHandler errorHandler;
-    private final @Nullable Scheduler scheduler;
+    private final Scheduler scheduler;
     private final LongSupplier duty;
     private final @Nullable ClassLoader loader = Thread.currentThread().getContextClassLoader();
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
@@ -61,12 +61,12 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
         BORROWING
     }
 
-    Worker(String name, BackgroundErrorHandler errorHandler, @Nullable Scheduler scheduler, LongSupplier duty) {
+    Worker(String name, BackgroundErrorHandler errorHandler, Scheduler scheduler, LongSupplier duty) {
         this.name = name;
         this.errorHandler = errorHandler;
         this.scheduler = scheduler;
         this.duty = duty;
-        if (scheduler != null) {
+        if (!scheduler.isInline()) {
             scheduler.register(this);
         }
     }
@@ -83,9 +83,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
 
     /** Throws {@code OutOfMemoryError} if the scheduler has no thread at all, so that a task might never run. */
     public void ensureProgress() {
-        if (scheduler != null) {
-            scheduler.startTimer();
-        }
+        scheduler.startTimer();
     }
 
     /** Runs {@code task} after all earlier ones. */
@@ -103,7 +101,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
 
     /** Like {@link #execute}, and returns whether the worker has a thread. The task is queued either way. */
     public boolean submit(Runnable task) {
-        if (scheduler == null) {
+        if (scheduler.isInline()) {
             task.run();
             return true;
         }
@@ -113,7 +111,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
 
     /** Schedules the duty to run soon, and returns whether the worker has a thread. */
     public boolean wake() {
-        if (scheduler == null) {
+        if (scheduler.isInline()) {
             while (duty.getAsLong() == 0) {}
             return true;
         }
@@ -121,7 +119,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
         mutex.lock();
         try {
             woken = true;
-            if (state == State.IDLE && !closed && !tryStart(scheduler)) {
+            if (state == State.IDLE && !closed && !tryStart()) {
                 due = 0;
                 scheduler.schedule(0);
             }
@@ -133,9 +131,9 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
         return running;
     }
 
-    private boolean tryStart(Scheduler scheduler) {
+    private boolean tryStart() {
         try {
-            scheduler.execute(() -> run(scheduler));
+            scheduler.execute(this::run);
         } catch (OutOfMemoryError e) {
             return false;
         }
@@ -159,7 +157,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
         due = UNTIL_WOKEN; // before the mutex, so that the timer's other threads do not queue up for it
         mutex.lock();
         try {
-            if (scheduler == null || state != State.IDLE || (closed && tasks.isEmpty())) {
+            if (state != State.IDLE || (closed && tasks.isEmpty())) {
                 return;
             }
             state = borrowed ? State.BORROWING : State.RUNNING;
@@ -167,10 +165,10 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
         } finally {
             mutex.unlock();
         }
-        run(scheduler);
+        run();
     }
 
-    private void run(Scheduler scheduler) {
+    private void run() {
         Thread current = Thread.currentThread();
         String ownName = current.getName();
         ClassLoader ownLoader = current.getContextClassLoader();
@@ -187,7 +185,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
             lingerUntil = task == null ? lingerUntil : now + LINGER_NANOS;
             mutex.lock();
             try {
-                if (tryRelease(scheduler, now, woken ? 0 : delay, now < lingerUntil)) {
+                if (tryRelease(now, woken ? 0 : delay, now < lingerUntil)) {
                     Scheduler.label(ownName, ownLoader);
                     unregister = detached;
                     break;
@@ -221,7 +219,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
     }
 
     /** Gives up the current thread unless the worker still needs it. The caller holds the mutex. */
-    private boolean tryRelease(Scheduler scheduler, long now, long delay, boolean lingering) {
+    private boolean tryRelease(long now, long delay, boolean lingering) {
         boolean mayWait = state == State.RUNNING && !closed;
         if (mayWait && (lingering || delay <= LINGER_NANOS || (keepsThread && delay != UNTIL_WOKEN))) {
             return false;
@@ -235,7 +233,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
                 return true;
             }
             due = UNTIL_WOKEN; // there is no timer, so this thread waits instead
-        } else if (state == State.BORROWING && !closed && tryStart(scheduler)) {
+        } else if (state == State.BORROWING && !closed && tryStart()) {
             return true;
         }
         thread = Thread.currentThread();
@@ -267,8 +265,8 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
         mutex.lock();
         try {
             closed = true;
-            detached |= isCurrentThread();
-            if (scheduler == null || isCurrentThread()) {
+            if (isCurrentThread()) {
+                detached = true;
                 return true;
             }
             LockSupport.unpark(thread);

@@ -14,7 +14,6 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the {@link SortedView} of a store and its snapshots. It is built, and later rebuilt, in the background once
@@ -33,7 +32,7 @@ public final class SortedViews {
 
     private final Supplier<List<Segment>> segments;
     private final StoreDirectory directory;
-    private final @Nullable Scheduler scheduler;
+    private final Scheduler scheduler;
     private final Mutex lock = new Mutex();
     private final AtomicLong seeks = new AtomicLong();
     private final AtomicBoolean running = new AtomicBoolean();
@@ -54,9 +53,7 @@ public final class SortedViews {
     /** Accounts for a scan whose runs differed from those of the view by {@code runs}. */
     void missed(int runs) {
         if (runs >= MIN_RUNS && seeks.addAndGet(runs) >= cost && !closed && running.compareAndSet(false, true)) {
-            if (scheduler == null) {
-                run();
-            } else if (!scheduler.tryRun("stave-view", this::run)) {
+            if (!scheduler.tryRun("stave-view", this::run)) {
                 seeks.set(0);
                 running.set(false);
             }

@@ -8,6 +8,7 @@ import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -22,11 +23,14 @@ final class BackgroundLoad {
     }
 
     private final Path store;
-    private final @Nullable Scheduler scheduler;
+    private final Scheduler scheduler;
 
     private volatile boolean complete;
     private volatile boolean cancelled;
     private volatile boolean urgent;
+
+    /** In inline mode, the load until it starts. The first caller that waits runs it. */
+    private final AtomicReference<@Nullable Runnable> unstarted = new AtomicReference<>();
 
     private final Mutex mutex = new Mutex();
 
@@ -34,10 +38,7 @@ final class BackgroundLoad {
     private @Nullable StaveException failure;
     private CompletableFuture<?> task = CompletableFuture.completedFuture(null);
 
-    /** In inline mode, the load until it starts. The first caller that waits runs it. */
-    private @Nullable Runnable unstarted;
-
-    BackgroundLoad(Path store, @Nullable Scheduler scheduler) {
+    BackgroundLoad(Path store, Scheduler scheduler) {
         this.store = store;
         this.scheduler = scheduler;
     }
@@ -52,8 +53,8 @@ final class BackgroundLoad {
         mutex.lock();
         try {
             Runnable body = () -> run(load, then, failed);
-            if (scheduler == null) {
-                unstarted = body;
+            if (scheduler.isInline()) {
+                unstarted.set(body);
                 return;
             }
             task = scheduler.start("stave-keydir", body);
@@ -134,9 +135,7 @@ final class BackgroundLoad {
         mutex.lock();
         try {
             long deadline = System.nanoTime() + nanos;
-            for (long left = nanos;
-                    left > 0 && scheduler != null && !isUrgent() && !cancelled;
-                    left = deadline - System.nanoTime()) {
+            for (long left = nanos; left > 0 && !isUrgent() && !cancelled; left = deadline - System.nanoTime()) {
                 mutex.await(left);
             }
         } finally {
@@ -150,22 +149,11 @@ final class BackgroundLoad {
 
     void await() {
         if (!complete) {
-            Runnable body = takeUnstarted();
+            Runnable body = unstarted.getAndSet(null);
             if (body != null) {
                 body.run();
             }
             awaitUntil(() -> complete);
-        }
-    }
-
-    private @Nullable Runnable takeUnstarted() {
-        mutex.lock();
-        try {
-            Runnable body = unstarted;
-            unstarted = null;
-            return body;
-        } finally {
-            mutex.unlock();
         }
     }
 
@@ -205,7 +193,7 @@ final class BackgroundLoad {
         mutex.lock();
         try {
             cancelled = true;
-            unstarted = null;
+            unstarted.set(null);
             running = task;
             mutex.signalAll();
         } finally {

@@ -11,6 +11,8 @@ import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.common.EngineSettings;
+import io.stave.engine.common.IndexSettings;
+import io.stave.engine.common.Scheduler;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.VirtualTime;
@@ -100,7 +102,8 @@ final class MergeSimulation implements AutoCloseable {
                 .segmentLength(768 << 10)
                 .durability(Durability.OS)
                 .mergePolicy(policy);
-        store = Engine.open(directory, options, new EngineSettings(null, Long.MAX_VALUE, time));
+        store = Engine.open(
+                directory, options, new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, time, IndexSettings.EAGER));
         for (int key = 0; key < KEYS; key++) {
             store.put(key(key), value(0));
         }

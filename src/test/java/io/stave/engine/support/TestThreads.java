@@ -1,6 +1,7 @@
 package io.stave.engine.support;
 
 import io.stave.engine.common.EngineSettings;
+import io.stave.engine.common.IndexSettings;
 import io.stave.engine.common.NanoClock;
 import io.stave.engine.common.Scheduler;
 import java.util.List;
@@ -12,8 +13,8 @@ public final class TestThreads {
     private final List<Thread> started = new CopyOnWriteArrayList<>();
     private volatile int limit = Integer.MAX_VALUE;
 
-    public final EngineSettings settings =
-            new EngineSettings(new Scheduler(this::create), EngineSettings.DEFAULT.imageKeys(), NanoClock.SYSTEM);
+    public final EngineSettings settings = new EngineSettings(
+            new Scheduler(this::create), EngineSettings.DEFAULT.imageKeys(), NanoClock.SYSTEM, IndexSettings.DEFAULT);
 
     /** Fails here and not in {@code Thread.start}, which executors bypass from Java 21 on. */
     private synchronized Thread create(Runnable body) {
