@@ -52,7 +52,12 @@ public final class ReadAhead {
      * @param fetcher calls {@link #fetch}, and may time it
      */
     public Window over(List<byte[]> keys, Function<List<byte[]>, List<@Nullable Extent>> fetcher) {
-        return new Window(keys, fetcher);
+        return new Window(keys, fetcher, false);
+    }
+
+    /** Like {@link #over}, but {@linkplain #read reads} cached records for {@link Window#entry}. */
+    public Window reading(List<byte[]> keys) {
+        return new Window(keys, this::fetch, true);
     }
 
     /** Fetches the next records while reads are cold, and warms them otherwise. Not thread-safe. */
@@ -60,11 +65,16 @@ public final class ReadAhead {
         private final List<byte[]> keys;
         private final Function<List<byte[]>, List<@Nullable Extent>> fetcher;
         private Iterator<@Nullable Extent> fetched = Collections.emptyIterator();
-        private int warmed;
+        private final boolean reads;
 
-        private Window(List<byte[]> keys, Function<List<byte[]>, List<@Nullable Extent>> fetcher) {
+        // The cached records of the keys before this position.
+        private int warmed;
+        private @Nullable Entry[] entries = {};
+
+        private Window(List<byte[]> keys, Function<List<byte[]>, List<@Nullable Extent>> fetcher, boolean reads) {
             this.keys = keys;
             this.fetcher = fetcher;
+            this.reads = reads;
         }
 
         /** Called before the get of each key in turn. Returns the extent that may hold its record. */
@@ -76,9 +86,16 @@ public final class ReadAhead {
                 return fetched.next();
             }
             if (index >= warmed) {
-                warmed = index + warm(keys.subList(index, keys.size()));
+                List<byte[]> rest = keys.subList(index, keys.size());
+                entries = reads ? read(rest, null) : new Entry[warm(rest)];
+                warmed = index + entries.length;
             }
             return null;
+        }
+
+        /** Returns the entry that was read ahead for the key that the window has just advanced to, or null. */
+        public @Nullable Entry entry(int index) {
+            return index < warmed ? entries[entries.length - (warmed - index)] : null;
         }
     }
 
@@ -140,7 +157,7 @@ public final class ReadAhead {
      *
      * @return an element for each key that this covers, null unless its record was read
      */
-    public @Nullable Entry[] read(List<byte[]> keys, KnownLocations known) {
+    public @Nullable Entry[] read(List<byte[]> keys, @Nullable KnownLocations known) {
         @Nullable Entry[] entries = new Entry[Math.min(keys.size(), ReadPath.PREFETCH_BATCH)];
         int unused = OverlappedReads.ofThread().warm(path, epoch, cold, keys, known, entries);
         return entries;

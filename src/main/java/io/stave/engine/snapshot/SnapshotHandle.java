@@ -123,12 +123,16 @@ final class SnapshotHandle implements Snapshot {
     public List<byte @Nullable []> getAll(List<byte[]> keys) {
         List<byte[]> all = List.copyOf(keys);
         List<byte @Nullable []> values = new ArrayList<>(all.size());
-        ReadAhead ahead = snapshots.reads().ahead();
+        snapshot.ensureOpen();
         VisibilityCheck visibility = snapshots.visibility(snapshot);
-        ReadAhead.Window window = ahead.over(all, ahead::fetch);
+        ReadAhead.Window window = snapshots.reads().ahead().reading(all);
         for (int i = 0; i < all.size(); i++) {
             Extent unused = window.advanceTo(i); // a lookup finds the fetched record in the page cache
-            values.add(new SnapshotLookup(this, snapshots, visibility, all.get(i)).value());
+            Entry latest = window.entry(i);
+            values.add(
+                    latest != null && snapshot.point().includes(latest)
+                            ? latest.value()
+                            : new SnapshotLookup(this, snapshots, visibility, all.get(i)).value());
         }
         return values;
     }

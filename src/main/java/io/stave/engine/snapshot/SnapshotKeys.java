@@ -17,7 +17,6 @@ import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
-import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -140,12 +139,9 @@ final class SnapshotKeys implements RangeSource {
         return keys.located() == null ? lookUp(keys).entry() : read(keys, snapshot::entry);
     }
 
-    /** A record that was its key's latest after the snapshot was opened, and is not newer, is the snapshot's. */
     @Override
     public boolean accepts(CandidateKeys keys, Entry early) {
-        Instant expiry = early.expiry();
-        SnapshotPoint point = snapshot.point();
-        return early.version() <= point.sequence() && (expiry == null || !point.hasExpired(expiry.toEpochMilli()));
+        return snapshot.point().includes(early);
     }
 
     /** Converts the record of the current key, or returns null if the key is absent. */

@@ -1,9 +1,11 @@
 package io.stave.engine.snapshot;
 
+import io.stave.Entry;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.segments.Overlay;
 import io.stave.engine.segments.Segment;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +39,14 @@ record SnapshotPoint(
 
     boolean hasExpired(long expiry) {
         return expiry != RecordFormat.NO_EXPIRY && expiry <= time;
+    }
+
+    /** Whether an entry that was its key's latest after this point is known to be the snapshot's too. */
+    boolean includes(Entry latest) {
+        Instant expiry = latest.expiry();
+        return !partlyPublished
+                && latest.version() <= sequence()
+                && (expiry == null || !hasExpired(expiry.toEpochMilli()));
     }
 
     /** Returns the length of a segment in the snapshot, or 0 if it had no records or did not exist at this point. */

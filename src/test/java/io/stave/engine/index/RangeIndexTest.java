@@ -1,5 +1,6 @@
 package io.stave.engine.index;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -338,6 +339,25 @@ class RangeIndexTest {
             try (Range.Cursor<Entry> entries = readingAhead(snapshot)) {
                 assertEquals(version, entries.next().version());
             }
+        }
+    }
+
+    @Test
+    void snapshotGetAllDoesNotReadAheadPastItsVersionOrTime() {
+        directory.resident(true);
+        store.put(key(30), VALUE, BRIEF);
+        clock.advance(10);
+        List<byte[]> wanted = IntStream.range(0, 40).mapToObj(i -> key(10 * i)).toList();
+        wanted.stream().skip(4).forEach(key -> store.put(key, key));
+        try (Snapshot snapshot = store.snapshot()) {
+            store.put(key(10), new byte[1]);
+            store.delete(key(20));
+            List<byte[]> values = snapshot.getAll(wanted);
+            assertArrayEquals(
+                    new byte[][] {VALUE, VALUE, VALUE, null},
+                    values.subList(0, 4).toArray());
+            assertArrayEquals(
+                    wanted.subList(4, 40).toArray(), values.subList(4, 40).toArray());
         }
     }
 
