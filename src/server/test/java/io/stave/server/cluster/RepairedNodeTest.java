@@ -116,14 +116,30 @@ class RepairedNodeTest extends TestNodes {
     @Test
     @Tag("long")
     void nodeThatLacksRecordsDoesNotStartWithoutAMajorityOfPeers() throws Exception {
+        String message = refusalOfTheLastNode(3);
+        assertTrue(message.contains("2 of them respond, but 1 did. Start them first"), message);
+    }
+
+    @Test
+    @Tag("long")
+    void nodeOfTwoThatLacksRecordsNamesTheRecovery() throws Exception {
+        String message = refusalOfTheLastNode(2);
+        assertTrue(message.contains("'stave cluster recover' on the other node"), message);
+    }
+
+    /** Drops a record from the log of the last node, and starts it while only the first is running. */
+    private String refusalOfTheLastNode(int size) throws Exception {
         useFreshCluster();
-        grow(2);
-        until(() -> nodes.get(1).member().voters().size() == 2);
-        run(1, new Add(key("dropped"), 1));
-        nodes.remove(1).close();
-        lose(root(1).resolve("log"), "dropped");
-        String message = assertThrows(ServiceException.class, () -> open(1)).getMessage();
-        assertTrue(message.contains("Start them first"), message);
+        grow(size);
+        int last = size - 1;
+        until(() -> nodes.get(last).member().voters().size() == size);
+        run(last, new Add(key("dropped"), 1));
+        nodes.get(last).get(key("dropped"), Consistency.QUORUM).join();
+        while (nodes.size() > 1) {
+            nodes.remove(nodes.size() - 1).close();
+        }
+        lose(root(last).resolve("log"), "dropped");
+        return assertThrows(ServiceException.class, () -> open(last)).getMessage();
     }
 
     @Test

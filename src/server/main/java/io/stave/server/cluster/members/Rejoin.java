@@ -70,7 +70,7 @@ public final class Rejoin {
                     .filter(response -> !response.isEmpty())
                     .findFirst()
                     .orElse("");
-            if (!complete && node.members().stream().allMatch(node.self()::equals)) {
+            if (!complete && peers(node).isEmpty()) {
                 RepairedStores.acceptLoss(root, node.self(), shards);
             } else if (!complete && forgotten.isEmpty()) {
                 requireMajority(responses.size(), node.members().size());
@@ -86,28 +86,36 @@ public final class Rejoin {
 
     /** Without a majority of peers the node could not rejoin, and its repaired data may be all that is left. */
     private static void requireMajority(int peers, int members) {
-        if (peers <= members / 2) {
-            throw new ServiceException(
-                    Reason.UNAVAILABLE,
-                    "a repair has dropped records that only this node's peers have, and it can rejoin only once "
-                            + (members / 2 + 1) + " of them respond, but " + peers + " did. Start them first. To run"
-                            + " without those records, which only makes sense if the peers have lost them too, move the"
-                            + " directory 'quarantine' out of the repaired store");
+        int majority = members / 2 + 1;
+        if (peers >= majority) {
+            return;
         }
+        String remedy = majority < members
+                ? "it can rejoin only once " + majority + " of them respond, but " + peers + " did. Start them first"
+                : "one node of two cannot admit it again. Run 'stave cluster recover' on the other node, then empty"
+                        + " this node's directory and add it to the cluster";
+        throw new ServiceException(
+                Reason.UNAVAILABLE,
+                "a repair has dropped records that only this node's peers have, and " + remedy + ". To run without"
+                        + " those records, which only makes sense if the peers have lost them too, move the directory"
+                        + " 'quarantine' out of the repaired store");
+    }
+
+    private static List<PeerId> peers(NodeFile node) {
+        return node.members().stream().filter(one -> !one.equals(node.self())).toList();
     }
 
     /** Returns what each responding peer says that this node has lost; an empty string for nothing. */
     private static List<String> askPeers(NodeFile node, CertificateAuthority authority, PeerMemory memory)
             throws IOException {
-        List<PeerId> others =
-                node.members().stream().filter(one -> !one.equals(node.self())).toList();
-        if (others.isEmpty()) {
+        List<PeerId> peers = peers(node);
+        if (peers.isEmpty()) {
             return List.of();
         }
         NodeIdentity identity = authority.issue(node.self().getIp(), node.epoch());
         try (PeerNetwork network = new PeerNetwork(null, identity.forClient())) {
             ControlPlane control = new ControlPlane(network);
-            List<CompletableFuture<Optional<String>>> responses = others.stream()
+            List<CompletableFuture<Optional<String>>> responses = peers.stream()
                     .map(other -> {
                         StateRequest request = new StateRequest(
                                 Introduction.of(node), memory.messageFor(other.toString()), FeatureVersions.LATEST);
@@ -127,7 +135,7 @@ public final class Rejoin {
 
     /** Sets the data aside and picks a new id. After a crash, the next start repeats this. */
     private static NodeFile resetIdentity(Path root, NodeFile node) throws IOException {
-        if (node.members().stream().allMatch(one -> one.equals(node.self()))) {
+        if (peers(node).isEmpty()) {
             throw new ServiceException(
                     Reason.UNAVAILABLE, "this node has lost state, and knows no peer that has the data");
         }
