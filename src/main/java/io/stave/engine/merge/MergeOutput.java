@@ -1,12 +1,13 @@
 package io.stave.engine.merge;
 
+import static io.stave.engine.io.IncrementalSyncFile.BYTES_PER_SYNC;
+
 import io.stave.engine.disk.MergeSpace.Reservation;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintBatch;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
-import io.stave.engine.io.IncrementalSyncFile;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.log.WriteContext;
 import io.stave.engine.segments.SegmentTally;
@@ -21,9 +22,6 @@ import org.jspecify.annotations.Nullable;
  * describe the copy. Not thread-safe.
  */
 final class MergeOutput implements Closeable {
-
-    /** Kept short for the reason that {@link IncrementalSyncFile} gives. */
-    static final int BYTES_PER_SYNC = IncrementalSyncFile.BYTES_PER_SYNC;
 
     /** Shortens the delays of durable writes, at the cost of more fsyncs. */
     private static final int BYTES_PER_YIELDING_SYNC = 1 << 20;
