@@ -18,6 +18,9 @@ public final class IndexMemory {
 
         /** Drops some leaves, or none if that would mean waiting. */
         void evict();
+
+        /** Drops all leaves if none has been read for some seconds, unless that would mean waiting. */
+        void dropIfIdle();
     }
 
     private final long limit;
@@ -49,8 +52,9 @@ public final class IndexMemory {
         return used.get() < limit - limit / 12;
     }
 
-    /** Evicts some leaves of the largest index, without waiting for its writers. Returns {@link #hasRoom}. */
+    /** Drops the idle indexes, or some leaves of the largest, without waiting for writers. Returns {@link #hasRoom}. */
     public boolean evict() {
+        users.forEach(User::dropIfIdle);
         users.stream().max(Comparator.comparingLong(User::bytes)).ifPresent(User::evict);
         return hasRoom();
     }

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +36,9 @@ public final class RangeIndex implements IndexMemory.User {
     private static final int BYTES_PER_UNREAD_WRITE = 64;
     private static final int MIN_UNREAD_WRITES = 1 << 16;
 
+    /** Without a scan for this long, the index yields to any other that needs memory. */
+    static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     private static final int MAX_FILL_CHANGES = 4096;
     private static final int LOCK_SPINS = 200;
 
@@ -57,6 +61,10 @@ public final class RangeIndex implements IndexMemory.User {
 
     /** Scans reset this without a lock. */
     private int unreadWrites;
+
+    // Scans set the flag, so that they need not read the clock. A race only shifts an eviction.
+    private boolean used;
+    private volatile long unusedSince;
 
     /**
      * Creates an empty index.
@@ -102,6 +110,9 @@ public final class RangeIndex implements IndexMemory.User {
         Leaf leaf = leaves.find(bound, before);
         if (leaf != null && unreadWrites != 0) { // spares the cache line
             unreadWrites = 0;
+        }
+        if (!used) {
+            used = true;
         }
         return leaf;
     }
@@ -336,6 +347,16 @@ public final class RangeIndex implements IndexMemory.User {
     @Override
     public void evict() {
         shrink(leaves::evict);
+    }
+
+    @Override
+    public void dropIfIdle() {
+        if (used) {
+            unusedSince = pacer.now();
+            used = false;
+        } else if (pacer.now() - unusedSince >= IDLE_NANOS) {
+            shrink(leaves::clear);
+        }
     }
 
     /** Drops all leaves, and dooms a fill in progress. The caller holds the lock. */

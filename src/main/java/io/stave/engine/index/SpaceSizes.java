@@ -15,9 +15,9 @@ import io.stave.engine.read.ReadPath;
 import io.stave.engine.spi.ExpiryCursor;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SpaceSizes {
 
-    /** Further spaces are scanned each time. */
+    /** A further space displaces the smallest one without expiring keys, or else is scanned each time. */
     private static final int MAX_SPACES = 10_000;
 
     /** The prefix of the whole store. That of a key space is its name and a zero byte. */
@@ -43,8 +43,7 @@ public final class SpaceSizes {
 
         long permanent;
 
-        @Nullable
-        ExpiringKeys expiring;
+        ExpiringKeys.@Nullable Space expiring;
 
         boolean complete;
         boolean dropped;
@@ -59,7 +58,10 @@ public final class SpaceSizes {
                 permanent++;
                 return;
             }
-            expiring = expiring == null ? new ExpiringKeys(memory, since) : expiring;
+            if (expiring == null) {
+                expiringKeys = expiringKeys == null ? new ExpiringKeys(memory) : expiringKeys;
+                expiring = expiringKeys.newSpace(since);
+            }
             expiring.add(high, low, expiry);
         }
 
@@ -69,6 +71,14 @@ public final class SpaceSizes {
             } else if (expiring != null) {
                 expiring.remove(high, low);
             }
+        }
+
+        boolean hasExpiringKeys() {
+            return expiring != null && !expiring.isEmpty();
+        }
+
+        boolean isValidAt(long now) {
+            return now >= since && (expiring == null || expiring.reaches(now));
         }
 
         long size(long now) {
@@ -83,6 +93,7 @@ public final class SpaceSizes {
 
     // Guarded by the lock, which writers hold through a field of their own.
     private final Map<ByteBuffer, Counter> counters = new HashMap<>();
+    private @Nullable ExpiringKeys expiringKeys;
     private byte[] keyCopy = {};
     private boolean closed;
 
@@ -107,14 +118,17 @@ public final class SpaceSizes {
             counter = counters.get(prefix);
             long now = clock.now();
             if (counter != null && counter.complete) {
-                if (now >= counter.since) {
+                if (counter.isValidAt(now)) {
                     return counter.size(now);
                 }
                 drop(counter);
             }
             snapshot = snapshots.get();
             counter = new Counter(prefix, snapshot.time().toEpochMilli());
-            counter.dropped = closed || counters.size() == MAX_SPACES || counters.putIfAbsent(prefix, counter) != null;
+            counter.dropped = closed || counters.containsKey(prefix) || !makeRoom();
+            if (!counter.dropped) {
+                counters.put(prefix, counter);
+            }
         } finally {
             lock.unlock();
         }
@@ -123,6 +137,16 @@ public final class SpaceSizes {
         } catch (SnapshotOverflowException e) {
             return -1;
         }
+    }
+
+    private boolean makeRoom() {
+        if (counters.size() == MAX_SPACES) {
+            counters.values().stream()
+                    .filter(counter -> counter.complete && !counter.hasExpiringKeys())
+                    .min(Comparator.comparingLong(counter -> counter.permanent))
+                    .ifPresent(this::drop);
+        }
+        return counters.size() < MAX_SPACES;
     }
 
     private static boolean isSpace(byte[] from, byte @Nullable [] to) {
@@ -231,7 +255,7 @@ public final class SpaceSizes {
         }
     }
 
-    /** Without memory for an expiry, the counter is dropped, and the write is not affected. */
+    /** Without memory for an expiry, the counters are dropped, and the write is not affected. */
     private void change(
             @Nullable Counter counter, long high, int low, @Nullable Location previous, boolean present, long expiry) {
         try {
@@ -242,23 +266,26 @@ public final class SpaceSizes {
                 counter.add(high, low, expiry);
             }
         } catch (RuntimeException e) {
-            drop(Objects.requireNonNull(counter));
+            dropAll();
         }
     }
 
+    /** The expiries of one space cannot be told from the others, so they are freed together. That is rare. */
     private void drop(Counter counter) {
-        if (!counter.dropped) {
+        if (!counter.dropped && counter.hasExpiringKeys()) {
+            dropAll();
+        } else if (!counter.dropped) {
             counter.dropped = true;
             counters.remove(counter.prefix);
-            if (counter.expiring != null) {
-                counter.expiring.close();
-            }
         }
     }
 
     private void dropAll() {
-        while (!counters.isEmpty()) {
-            drop(counters.values().iterator().next());
+        counters.values().forEach(counter -> counter.dropped = true);
+        counters.clear();
+        if (expiringKeys != null) {
+            expiringKeys.close();
+            expiringKeys = null;
         }
     }
 

@@ -17,7 +17,9 @@ import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.IndexMemory;
+import io.stave.engine.common.IndexSettings;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.Background;
@@ -33,6 +35,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -64,13 +67,17 @@ class RangeIndexTest {
     }
 
     private Stave filled(GateDirectory files, IndexMemory budget) {
+        return filled(files, TestIndex.eager(true, budget));
+    }
+
+    private Stave filled(GateDirectory files, EngineSettings settings) {
         Options options = Options.defaults()
                 .segmentLength(16 << 10)
                 .durability(Durability.OS)
                 .mergePolicy(MergePolicy.manual())
                 .clock(clock);
         files.skipSyncs();
-        Stave opened = Engine.open(files, options, TestIndex.eager(true, budget));
+        Stave opened = Engine.open(files, options, settings);
         for (int i = 0; i < END / 10; i++) {
             opened.put(key(i * 7919 % (END / 10) * 10), VALUE);
         }
@@ -491,6 +498,25 @@ class RangeIndexTest {
             store.delete(key(i));
         }
         assertTrue(indexBytes(store) < 1000, indexBytes(store) + " bytes");
+    }
+
+    @Test
+    void indexThatIsNotReadForSecondsIsDroppedWhenMemoryIsNeeded() throws IOException {
+        AtomicLong nanos = new AtomicLong();
+        EngineSettings settings = EngineSettings.INLINE.withIndex(new IndexSettings(memory, 8, nanos::get));
+        try (Stave idle = filled(new GateDirectory(RealDirectory.create(path.resolve("idle"))), settings)) {
+            index(idle, 0, 1000);
+            memory.evict();
+            nanos.addAndGet(RangeIndex.IDLE_NANOS);
+            index(idle, 0, 10);
+            memory.evict();
+            nanos.addAndGet(RangeIndex.IDLE_NANOS - 1);
+            memory.evict();
+            assertTrue(indexBytes(idle) > 0);
+            nanos.incrementAndGet();
+            memory.evict();
+            assertEquals(0, indexBytes(idle));
+        }
     }
 
     @Test

@@ -3,9 +3,11 @@ package io.stave.engine.index;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Codec;
 import io.stave.Durability;
+import io.stave.KeySpace;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
@@ -23,8 +25,13 @@ import io.stave.engine.support.QuietLog;
 import io.stave.engine.support.TestClock;
 import io.stave.engine.support.TestIndex;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Random;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -120,6 +127,66 @@ class SpaceSizesTest {
         store.merge();
         clock.advance(-200);
         assertEquals(present(), table.size());
+    }
+
+    @Test
+    void sizeFollowsStepsOfTheClockOfAnyLength() {
+        assertEquals(1000, table.size());
+        Random random = new Random(1);
+        NavigableMap<Long, Integer> expiries = new TreeMap<>();
+        clock.advance(1000);
+        long start = clock.millis();
+        for (int i = 0; i < 2000; i++) {
+            long millis = 1 + random.nextLong(1L << random.nextInt(34));
+            table.put(1000 + i, "value", expiring(millis));
+            expiries.merge(start + millis, 1, Integer::sum);
+        }
+        for (int i = 0; i < 300; i++) {
+            long expiry = expiries.floorKey(start + 1 + random.nextLong(1L << random.nextInt(34)));
+            clock.advance(expiry - random.nextInt(2) - clock.millis());
+            assertImmediateSize(500
+                    + expiries.tailMap(clock.millis(), false).values().stream()
+                            .mapToInt(count -> count)
+                            .sum());
+        }
+        clock.advance(1L << 60);
+        assertEquals(500, table.size());
+    }
+
+    @Test
+    void spacesAndTheWholeStoreCountTheSameExpiringKeysSeparately() {
+        TypedStave<Integer, String> other = store.space("other").typed(Codec.INTEGER, Codec.STRING);
+        other.put(1, "value", expiring(1));
+        assertEquals(List.of(1000L, 1L, 1001L), sizes(other));
+        table.delete(3);
+        clock.advance(1);
+        assertEquals(List.of(998L, 0L, 998L), sizes(other));
+    }
+
+    private List<Long> sizes(TypedStave<Integer, String> other) {
+        return List.of(table.size(), other.size(), store.range(null, null).count());
+    }
+
+    @Test
+    void smallSpaceWithAnExpiringKeyTakesLittleHeap() {
+        var threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
+        List<KeySpace> spaces =
+                IntStream.range(0, 200).mapToObj(i -> store.space("s" + i)).toList();
+        spaces.forEach(space -> assertEquals(0, space.size()));
+        long before = threads.getCurrentThreadAllocatedBytes();
+        spaces.forEach(space -> space.put(new byte[1], new byte[1], expiring(1)));
+        long each = (threads.getCurrentThreadAllocatedBytes() - before) / spaces.size();
+        assertTrue(each < 20_000, each + " bytes");
+    }
+
+    @Test
+    void spaceBeyondTheLimitDisplacesASmallerOne() {
+        for (int i = 0; i < 10_000; i++) {
+            assertEquals(0, store.space("s" + i).size());
+        }
+        assertEquals(1000, table.size());
+        assertEquals(0, store.space("another").size());
+        assertImmediateSize(1000);
     }
 
     private long present() {
