@@ -157,7 +157,7 @@ final class Replay {
                     same ? state.name() : NAME, // another run may fail in another state
                     List.of(
                             problem.get(),
-                            killed.blame(reached),
+                            same ? recording.blame(state) : killed.blame(reached), // the kill hides the next write
                             "found by the replay, and confirmed by a real kill",
                             "store, journals, rules.btm and child.log are in " + child.directory())));
         }

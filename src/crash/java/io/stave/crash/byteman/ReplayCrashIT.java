@@ -341,6 +341,7 @@ class ReplayCrashIT extends KitFixture {
 
         assertFinds(
                 "(?s)^FAILED replay after write 25\\s.*killed after the write\\s+at \\S+failureNamesTheLine.*"
+                        + "the next write, which is not in the store, began\\s+at \\S+failureNamesTheLine.*"
                         + "confirmed by a real kill.*repeat with: .*['\"]replay after write 25['\"]",
                 message);
         assertEquals(1, kept().size());
