@@ -115,8 +115,8 @@ public final class Batch {
     public Batch put(ByteBuffer key, ByteBuffer value, WriteOptions options) {
         int valueLength = value.remaining();
         if (valueLength > Stave.MAX_VALUE_LENGTH) {
-            throw new IllegalArgumentException(
-                    "value must be at most " + Stave.MAX_VALUE_LENGTH + " bytes, got " + valueLength);
+            throw new IllegalArgumentException("value must be at most " + Stave.MAX_VALUE_LENGTH + " bytes, got "
+                    + valueLength + ". Write a longer one with Stave.put");
         }
         if (options.durability() != null) {
             throw new IllegalArgumentException("durability is chosen for the whole batch when it is applied, "

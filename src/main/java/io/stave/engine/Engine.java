@@ -533,8 +533,8 @@ public final class Engine extends AbstractStoreReader
 
     private static void checkValue(ByteBuffer value) {
         if (value.remaining() > MAX_VALUE_LENGTH) {
-            throw new IllegalArgumentException(
-                    "a value must be at most " + MAX_VALUE_LENGTH + " bytes, got " + value.remaining());
+            throw new IllegalArgumentException("a value must be at most " + MAX_VALUE_LENGTH + " bytes, got "
+                    + value.remaining() + ". Write a longer one with Stave.put");
         }
     }
 

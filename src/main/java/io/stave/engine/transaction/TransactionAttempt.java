@@ -172,7 +172,8 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
         long bytes = readBytes + writes.bytes();
         if (bytes > Stave.MAX_BATCH_BYTES) {
             throw new IllegalArgumentException("the writes of the transaction and the keys that it has read take "
-                    + bytes + " bytes, which exceeds the limit of " + Stave.MAX_BATCH_BYTES);
+                    + bytes + " bytes, which exceeds the limit of " + Stave.MAX_BATCH_BYTES
+                    + ". Split it into several, or use a snapshot for the reads");
         }
     }
 

@@ -9,8 +9,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stops the function of a transaction or update from invalidating itself again and again. If it writes a key that it
- * has read directly to the store, the attempt conflicts, and every retry would apply that write once more.
+ * Stops the function of a transaction or update from invalidating itself again and again. If it reads a key and then
+ * writes it directly to the store, the attempt conflicts, and every retry would apply that write once more.
  *
  * <p>The first attempt to write a key that way is let through, since the retry may not repeat it. A later attempt that
  * does is refused. Only writes on the function's own thread are seen, and only those whose conditions hold.
@@ -96,7 +96,7 @@ public final class DirectWriteGuard {
         if ((earlierAttempts.containsKey(key) || invalidatedAttempts >= MAX_INVALIDATED_ATTEMPTS)
                 && invalidates(key, put)) {
             int applied = sum(earlierAttempts) + sum(thisAttempt);
-            throw new RefusedException("Write refused: the function writes a key that it has read directly to the"
+            throw new RefusedException("Write refused: the function has read a key and writes it directly to the"
                     + " store, so every retry would conflict and repeat the write. "
                     + (applied == 1 ? "One such write was" : applied + " such writes were")
                     + " applied and not rolled back. " + remedy);
