@@ -18,6 +18,7 @@ import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.io.IncrementalSyncFile;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.SyncInterval;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.segments.SegmentHint;
 import io.stave.engine.segments.SegmentVerifier;
@@ -41,6 +42,7 @@ final class FileCopier {
     private final Predicate<String> verify;
     private final Runnable checkCancelled;
     private final ByteBuffer piece = ByteBuffer.allocate(PIECE);
+    private final SyncInterval interval = new SyncInterval();
 
     private int linked;
     private int copied;
@@ -183,7 +185,7 @@ final class FileCopier {
 
     private void copy(String name, String copy, long maxBytes) throws IOException {
         try (ReadableFile from = source.open(name);
-                WritableFile to = new IncrementalSyncFile(target.create(copy))) {
+                WritableFile to = new IncrementalSyncFile(target.create(copy), interval)) {
             long length = Math.min(maxBytes, from.length());
             for (long at = 0; at < length; at += piece.limit()) {
                 checkCancelled.run();

@@ -4,20 +4,23 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A long file that is fsynced every few MiB while it is written. Cold reads and the log's fsyncs queue behind whatever
- * the disk is writing, so one fsync of the whole file would stall them for 100 ms or more. Any write may therefore
- * throw {@link ForceFailedException}. Not thread-safe.
+ * A long file that is fsynced after each {@link SyncInterval} while it is written. Any write may therefore throw
+ * {@link ForceFailedException}. Not thread-safe.
  */
 public final class IncrementalSyncFile implements WritableFile {
 
-    /** An SSD writes this in a few milliseconds. */
-    public static final int BYTES_PER_SYNC = 4 << 20;
-
     private final WritableFile file;
+    private final SyncInterval interval;
     private long unsynced;
 
     public IncrementalSyncFile(WritableFile file) {
+        this(file, new SyncInterval());
+    }
+
+    /** For one of several files that are written in turn, and share what the interval has learned. */
+    public IncrementalSyncFile(WritableFile file, SyncInterval interval) {
         this.file = file;
+        this.interval = interval;
     }
 
     @Override
@@ -29,8 +32,9 @@ public final class IncrementalSyncFile implements WritableFile {
     public void write(ByteBuffer source, long position) throws IOException {
         unsynced += source.remaining();
         file.write(source, position);
-        if (unsynced >= BYTES_PER_SYNC) {
-            force();
+        if (unsynced >= interval.bytes()) {
+            unsynced = 0;
+            interval.sync(file);
         }
     }
 

@@ -3,7 +3,7 @@ package io.stave.engine.log;
 import io.stave.StaveException;
 import io.stave.engine.common.ChangeSignal;
 import io.stave.engine.common.Worker;
-import io.stave.engine.io.IncrementalSyncFile;
+import io.stave.engine.io.SyncInterval;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -91,7 +91,7 @@ public final class PeriodicSync {
     /** Records that a group was committed. Costs one volatile read under continuous writes. */
     public void appended(int bytes, boolean synced) {
         unwritten = synced ? 0 : unwritten + bytes;
-        if (unwritten >= IncrementalSyncFile.BYTES_PER_SYNC) {
+        if (unwritten >= SyncInterval.MIN_BYTES) {
             unwritten = 0;
             writeBackDue = true;
             worker.wake();

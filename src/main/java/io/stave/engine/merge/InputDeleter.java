@@ -36,7 +36,7 @@ public final class InputDeleter {
     private final Worker worker;
     private final Queue<Segment> queue = new ConcurrentLinkedQueue<>();
 
-    /** The number of inputs of the last round. A longer queue has fallen behind, and gets no pauses. */
+    /** The number of paced inputs of the last round. A longer queue has fallen behind, and gets no pauses. */
     private volatile int lastRound;
 
     private volatile boolean closed;
@@ -54,10 +54,13 @@ public final class InputDeleter {
         this.worker = store.worker("stave-delete", this::deleteNext);
     }
 
-    /** Takes over inputs that new reads no longer reach. They are deleted without pauses if {@code urgent}. */
+    /** Takes over inputs that new reads no longer reach. If {@code urgent}, they and earlier ones get no pauses. */
     void retire(List<Segment> inputs, boolean urgent) {
-        lastRound = inputs.size();
         boolean paced = !urgent && !store.space().tight() && !store.settings().inline();
+        lastRound = paced ? inputs.size() : 0;
+        if (!paced && !queue.isEmpty()) {
+            worker.wake();
+        }
         for (Segment input : inputs) {
             reclaimer.retire(() -> unlink(input, paced));
         }
@@ -109,6 +112,11 @@ public final class InputDeleter {
         if (obsoleteFiles.delete(input.name())) {
             obsoleteFiles.delete(HintFile.name(input.id()));
         }
+    }
+
+    /** The total length of the inputs that only wait for their turn. */
+    long queuedBytes() {
+        return queue.stream().mapToLong(Segment::length).sum();
     }
 
     /** Waits until the inputs so far are unmapped, and the urgent ones deleted, unless a reader is slow. */

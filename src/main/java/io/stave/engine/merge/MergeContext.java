@@ -1,6 +1,7 @@
 package io.stave.engine.merge;
 
 import io.stave.engine.common.StoreLog;
+import io.stave.engine.io.SyncInterval;
 import io.stave.engine.log.WriteContext;
 import io.stave.engine.write.KeydirUpdater;
 import java.util.function.BooleanSupplier;
@@ -24,6 +25,7 @@ record MergeContext(
         long retainAfter,
         RoundEncoding encoding,
         OutputBudget budget,
+        SyncInterval interval,
         BooleanSupplier cancelled,
         BooleanSupplier yieldsDisk,
         LongConsumer moved,

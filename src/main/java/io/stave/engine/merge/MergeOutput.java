@@ -1,7 +1,5 @@
 package io.stave.engine.merge;
 
-import static io.stave.engine.io.IncrementalSyncFile.BYTES_PER_SYNC;
-
 import io.stave.engine.disk.MergeSpace.Reservation;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintBatch;
@@ -72,7 +70,10 @@ final class MergeOutput implements Closeable {
             reserved.written();
         }
         unsynced += bytes;
-        if (unsynced >= (context.yieldsDisk().getAsBoolean() ? BYTES_PER_YIELDING_SYNC : BYTES_PER_SYNC)) {
+        if (unsynced >= context.interval().bytes()) {
+            unsynced = 0;
+            context.interval().sync(file);
+        } else if (unsynced >= BYTES_PER_YIELDING_SYNC && context.yieldsDisk().getAsBoolean()) {
             unsynced = 0;
             file.force();
         }

@@ -20,6 +20,7 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.SyncInterval;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.Sealer;
 import io.stave.engine.log.WriteContext;
@@ -211,6 +212,11 @@ public final class Merger {
         return inputs.planManual(chosen);
     }
 
+    /** The total length of the merged segments that nothing needs, but that are not deleted yet. */
+    public long undeletedBytes() {
+        return deleter.queuedBytes();
+    }
+
     /** Whether a merge is running. */
     public boolean running() {
         return merging.isLocked();
@@ -352,6 +358,7 @@ public final class Merger {
                 inputs.retainAfter(),
                 encoding,
                 new OutputBudget(space, selected, encoding.growth()),
+                new SyncInterval(),
                 () -> closed,
                 controller::hasDurableWriters,
                 pace::moved,

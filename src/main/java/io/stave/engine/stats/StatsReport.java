@@ -54,7 +54,7 @@ public final class StatsReport {
         return of(
                 keydir,
                 segments,
-                snapshots.pinnedBytes(),
+                snapshots.pinnedBytes() + merger.undeletedBytes(),
                 blobs.stats(snapshots.pinnedBlobBytes()),
                 writeQueue.lastSequence(),
                 writeQueue.asyncBytes(),

@@ -1,6 +1,6 @@
 package io.stave.engine.log;
 
-import static io.stave.engine.io.IncrementalSyncFile.BYTES_PER_SYNC;
+import static io.stave.engine.io.SyncInterval.MIN_BYTES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -36,7 +36,7 @@ class WriteBackTest {
     /** Appends a little more than one interval to one segment. */
     private static void append(Stave store) {
         Batch batch = new Batch();
-        for (int i = 0; i < BYTES_PER_SYNC >> 16; i++) {
+        for (int i = 0; i < MIN_BYTES >> 16; i++) {
             batch.put(new byte[] {(byte) i}, new byte[1 << 16]);
         }
         store.apply(batch);

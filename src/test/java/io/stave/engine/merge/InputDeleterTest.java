@@ -13,25 +13,29 @@ import io.stave.engine.Engine;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.NanoClock;
 import io.stave.engine.io.RealDirectory;
+import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class InputDeleterTest {
+
+    private final CountDownLatch unmappedInputs = new CountDownLatch(2);
 
     @Test
     @Timeout(60)
@@ -76,7 +80,7 @@ class InputDeleterTest {
     void deletionIsFollowedByAPauseFourTimesAsLong(@TempDir Path path) throws Exception {
         long deletion = TimeUnit.MILLISECONDS.toNanos(50);
         BlockingQueue<Long> starts = new LinkedBlockingQueue<>();
-        try (Stave store = mergingTwoSegments(path, deletion, starts)) {
+        try (Stave store = mergingTwoSegments(path, deletion, starts::add)) {
             long first = starts.take();
             long second = starts.take();
             assertTrue(second - first >= 5 * deletion, second - first + " ns");
@@ -88,15 +92,34 @@ class InputDeleterTest {
     @Timeout(60)
     void closeEndsAPauseAndDeletesTheRest(@TempDir Path path) throws Exception {
         BlockingQueue<Long> starts = new LinkedBlockingQueue<>();
-        try (Stave store = mergingTwoSegments(path, TimeUnit.SECONDS.toNanos(1), starts)) {
+        try (Stave store = mergingTwoSegments(path, TimeUnit.SECONDS.toNanos(1), starts::add)) {
             starts.take();
             assertEquals(1, store.stats().keys());
         }
         assertEquals(1, starts.size());
     }
 
+    @Test
+    @Timeout(60)
+    void queuedInputCountsAsPinned(@TempDir Path path) throws Exception {
+        CompletableFuture<Boolean> started = new CompletableFuture<>();
+        CompletableFuture<Boolean> released = new CompletableFuture<>();
+        try (Stave store = mergingTwoSegments(path, 0, start -> {
+            started.complete(true);
+            released.join();
+        })) {
+            try {
+                started.get();
+                unmappedInputs.await();
+                Background.await(() -> store.stats().space().pinnedBytes() > 0);
+            } finally {
+                released.complete(true);
+            }
+        }
+    }
+
     /** Each deletion of the two inputs reports its start by the store's clock, and then advances that clock. */
-    private static Stave mergingTwoSegments(Path path, long deletion, Queue<Long> starts) throws IOException {
+    private Stave mergingTwoSegments(Path path, long deletion, LongConsumer starts) throws IOException {
         Options options = Options.defaults().segmentLength(64 << 10).durability(Durability.OS);
         try (Stave store = Stave.open(path, options.mergePolicy(MergePolicy.manual()))) {
             for (int i = 0; i < 100; i++) {
@@ -123,8 +146,10 @@ class InputDeleterTest {
         };
         GateDirectory directory = new GateDirectory(RealDirectory.open(path));
         directory.rule((operation, name, position, length) -> {
-            if (operation == FileOp.DELETE && inputs.contains(name)) {
-                starts.add(clock.nanos());
+            if (operation == FileOp.RELEASE && inputs.contains(name)) {
+                unmappedInputs.countDown();
+            } else if (operation == FileOp.DELETE && inputs.contains(name)) {
+                starts.accept(clock.nanos());
                 skipped.addAndGet(deletion);
             }
         });

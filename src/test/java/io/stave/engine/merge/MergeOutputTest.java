@@ -1,6 +1,6 @@
 package io.stave.engine.merge;
 
-import static io.stave.engine.io.IncrementalSyncFile.BYTES_PER_SYNC;
+import static io.stave.engine.io.SyncInterval.MIN_BYTES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MergeOutputTest {
 
     private static final int VALUE_LENGTH = 256 << 10;
-    private static final int KEYS = BYTES_PER_SYNC / VALUE_LENGTH + 10;
+    private static final int KEYS = MIN_BYTES / VALUE_LENGTH + 10;
     private static final Options OPTIONS = Options.defaults().mergePolicy(MergePolicy.manual());
 
     @Test
@@ -49,7 +49,7 @@ class MergeOutputTest {
         });
         try {
             assertThrows(StoreFailedException.class, store::merge);
-            assertEquals(BYTES_PER_SYNC, written.doubleValue(), 2.0 * VALUE_LENGTH);
+            assertEquals(MIN_BYTES, written.doubleValue(), 2.0 * VALUE_LENGTH);
         } finally {
             CloseHelper.quietClose(store);
         }

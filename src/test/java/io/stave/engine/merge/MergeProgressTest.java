@@ -8,6 +8,7 @@ import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.io.SyncInterval;
 import io.stave.engine.log.WriteContext;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.write.KeydirUpdater;
@@ -56,6 +57,7 @@ class MergeProgressTest extends MergeStores {
                     Long.MAX_VALUE,
                     encoding,
                     new OutputBudget(parts.space(), inputs, encoding.growth()),
+                    new SyncInterval(),
                     () -> false,
                     () -> false,
                     bytes -> {},
