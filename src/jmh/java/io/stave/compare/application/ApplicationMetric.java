@@ -15,8 +15,9 @@ public enum ApplicationMetric {
     FIRST_COUNT("Count the orders, first time", Kind.SECONDS),
     REPEATED_COUNT("Count the orders again", Kind.SECONDS),
     UPDATE("Update an order and its index entry", Kind.RATE),
-    MIXED("Update an order, then read a page", Kind.RATE),
+    FIRST_PAGES("Read a page, mean of the first three per customer", Kind.SECONDS),
     PAGE("Read a page: a customer's newest ten orders", Kind.RATE),
+    MIXED("Update an order, then read a page", Kind.RATE),
     PAGE_WITH_WRITERS("Read a page during durable writes by 4 threads", Kind.RATE),
     WRITES_WITH_PAGES("Durable writes by those 4 threads", Kind.RATE),
     DELETE("Delete all orders and their index, durable", Kind.SECONDS);

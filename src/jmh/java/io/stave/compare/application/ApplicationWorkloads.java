@@ -9,6 +9,9 @@ import java.nio.file.Path;
 final class ApplicationWorkloads {
     private static final int MANY_THREADS = 64;
     private static final int WRITERS = 4;
+    /** Enough to fill Stave's range index and SQLite's cache. */
+    private static final int FIRST_PAGES_PER_CUSTOMER = 3;
+
     private static final int REPEATED_COUNTS = 3;
 
     /** Opens the database in a directory. */
@@ -81,7 +84,8 @@ final class ApplicationWorkloads {
             orders.verify(database);
 
             // Updates come first, since pages are easier to read from a freshly loaded store than from one in use.
-            update(orders, database);
+            recorder.rate(ApplicationMetric.UPDATE, 1, () -> orders.update(database));
+            orders.verify(database);
             readPages(orders, database, directory);
 
             recorder.time(ApplicationMetric.DELETE, 1, database::deleteOrders);
@@ -89,19 +93,19 @@ final class ApplicationWorkloads {
         }
     }
 
-    private void update(Orders orders, Database database) throws Exception {
-        recorder.rate(ApplicationMetric.UPDATE, 1, () -> orders.update(database));
-        orders.verify(database);
+    private void readPages(Orders orders, Database database, Path directory) throws Exception {
+        Directories.sync(directory);
+        recorder.time(
+                ApplicationMetric.FIRST_PAGES,
+                FIRST_PAGES_PER_CUSTOMER * orders.customers(),
+                () -> orders.readPage(database));
+        recorder.rate(ApplicationMetric.PAGE, 1, () -> orders.readPage(database));
         recorder.rate(ApplicationMetric.MIXED, 1, () -> {
             orders.update(database);
             orders.readPage(database);
         });
         orders.verify(database);
-    }
-
-    private void readPages(Orders orders, Database database, Path directory) throws Exception {
         Directories.sync(directory);
-        recorder.rate(ApplicationMetric.PAGE, 1, () -> orders.readPage(database));
         Counters counters = new Counters(database, 0, keys);
         recorder.concurrentRates(
                 ApplicationMetric.PAGE_WITH_WRITERS,

@@ -64,6 +64,10 @@ final class Orders {
         }
     }
 
+    int customers() {
+        return customers;
+    }
+
     /** Compares the pages of a sample of customers with the model. Too slow for a timed section. */
     void verify(Database database) throws SQLException {
         List<List<Long>> expected =

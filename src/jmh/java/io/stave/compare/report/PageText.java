@@ -34,8 +34,9 @@ final class PageText {
         List<String> unchecked = distinct(
                 comparisons.stream().filter(PageText::lacksCompilingShare).toList(),
                 one -> "*" + one.topic().title + "*");
+        List<String> machines = distinct(comparisons, one -> one.fact("CPUs") + " CPUs (" + one.fact("CPU") + ")");
         return "The results are from Stave " + enumerate(releases) + ", on "
-                + enumerate(distinct(comparisons, one -> one.fact("CPUs") + " CPUs (" + one.fact("CPU") + ")")) + "."
+                + (machines.size() > 1 ? "different machines, with " : "") + enumerate(machines) + "."
                 + (unchecked.isEmpty()
                         ? ""
                         : " Those under " + enumerate(unchecked) + " were measured with the method of their release,"
@@ -161,7 +162,8 @@ final class PageText {
         }
         return "## Where other stores win\n\n"
                 + paragraph(text + "The tables also show smaller differences, cold JVMs and disk use in bold. In the"
-                        + " separate measurements, RocksDB compresses better and opens sooner after a clean close.");
+                        + " separate measurements, RocksDB compresses better and opens sooner after a clean close."
+                        + " SQLite wins the rows of the next table that are in bold.");
     }
 
     static String limits() {

@@ -1,5 +1,6 @@
 package io.stave.compare.report;
 
+import io.stave.compare.application.ApplicationMetric;
 import io.stave.compare.peer.Peers;
 import io.stave.compare.report.Comparison.Topic;
 import io.stave.compare.result.Spread;
@@ -24,14 +25,21 @@ import java.util.stream.Stream;
  */
 final class Readme {
     private static final Pattern SECTION = Pattern.compile("(?ms)(?<=^## Performance\n\n).*?(?=^## )");
-    private static final Pattern TABLE = Pattern.compile(
-            "(?m)^\\|.*\\| Conditions \\| Stave \\| RocksDB \\|\n.*\n(\\|.*" + Pattern.quote(Report.PAGE) + ".*\n)*");
+    private static final Pattern TABLE =
+            Pattern.compile("(?m)^\\|.*\\| Conditions \\| Stave \\| Compared with \\|\n.*\n(\\|.*"
+                    + Pattern.quote(Report.PAGE) + ".*\n)*");
+
+    /** The size of the table of applications, and the medians of its row for pages. */
+    private static final Pattern PAGES = Pattern.compile("(?ms)^\\| ([^|]+) orders and counters .*^\\| "
+            + Pattern.quote(ApplicationMetric.PAGE.title()) + " \\| ([\\d.]+) k/s[^|]*\\| \\**([\\d.]+) k/s");
 
     private final List<Comparison> featured;
+    private final String applications;
     private final Path file;
     private final String links;
 
-    Readme(List<Comparison> featured, Path docs) {
+    Readme(List<Comparison> featured, String applications, Path docs) {
+        this.applications = applications;
         Path directory = docs.toAbsolutePath().normalize();
         this.featured = featured;
         file = directory.resolveSibling("README.md");
@@ -48,13 +56,8 @@ final class Readme {
     }
 
     private String table() {
-        return Text.row("On " + featured.get(0).fact("CPUs") + " CPUs", "Conditions", "Stave", "RocksDB")
+        return Text.row("On " + featured.get(0).fact("CPUs") + " CPUs", "Conditions", "Stave", "Compared with")
                 + "|---|---|--:|--:|\n"
-                + row(
-                        Topic.IN_MEMORY,
-                        Metric.named("get-1", Results.RATE),
-                        "Gets per second",
-                        "one thread; %1$s %2$s, all in the page cache")
                 + row(
                         Topic.BEYOND_MEMORY,
                         Metric.beyondMemory(Phase.GET_16),
@@ -64,7 +67,19 @@ final class Readme {
                         Topic.IN_MEMORY,
                         Metric.named("durable-64", Results.RATE),
                         "Durable puts per second",
-                        "64 threads; new keys with %2$s, each waiting for an fsync");
+                        "64 threads; new keys with %2$s, each waiting for an fsync")
+                + queryRow();
+    }
+
+    private String queryRow() {
+        Matcher pages = PAGES.matcher(applications);
+        return pages.find()
+                ? Text.row(
+                        "[Indexed queries per second](" + links + Report.PAGE + "#applications)",
+                        "one thread; a customer's newest ten of " + pages.group(1) + " orders, in memory",
+                        rate(1000 * Double.parseDouble(pages.group(2))),
+                        "SQLite, " + rate(1000 * Double.parseDouble(pages.group(3))))
+                : "";
     }
 
     /** The conditions are a format for the number of keys, the values and the memory limit. */
@@ -79,15 +94,14 @@ final class Readme {
                                     Text.count(one.keys()),
                                     Text.count(one.valueBytes()) + "-byte values",
                                     one.memory()),
-                            rate(results.get(Peers.STAVE)),
-                            rate(results.get(PageText.ROCKSDB)));
+                            rate(results.get(Peers.STAVE).median()),
+                            "RocksDB, " + rate(results.get(PageText.ROCKSDB).median()));
                 })
                 .orElse("");
     }
 
-    private static String rate(Spread spread) {
-        return String.format(
-                Locale.ROOT, "%,.0f", BigDecimal.valueOf(spread.median()).round(new MathContext(3)));
+    private static String rate(double perSecond) {
+        return String.format(Locale.ROOT, "%,.0f", BigDecimal.valueOf(perSecond).round(new MathContext(3)));
     }
 
     private String paragraph() {

@@ -74,7 +74,8 @@ public final class Report {
                 .findFirst()
                 .map(TimeChart::draw)
                 .orElse("");
-        String summary = summary(!chart.isEmpty(), !timeChart.isEmpty(), applications(docs.resolve(PAGE)));
+        String applications = applications(docs.resolve(PAGE));
+        String summary = summary(!chart.isEmpty(), !timeChart.isEmpty(), applications);
         String details = details();
         Path directory = Files.createDirectories(docs.resolve(DATA).getParent());
         run.write(docs.resolve(DATA));
@@ -91,7 +92,7 @@ public final class Report {
         if (!chart.isEmpty()) {
             Files.writeString(docs.resolve(CHART), chart);
         }
-        new Readme(featured, docs).update(!chart.isEmpty());
+        new Readme(featured, applications, docs).update(!chart.isEmpty());
     }
 
     /** Returns the page's section with the table that {@code ./bench applications} prints, which is kept as it is. */

@@ -112,7 +112,7 @@ class ReportTest {
     @Test
     void onlyTheFiguresOfTheReadmeAreReplaced() throws IOException {
         Path readme = Files.writeString(root.resolve("README.md"), """
-                | On stale CPUs | Conditions | Stave | RocksDB |
+                | On stale CPUs | Conditions | Stave | Compared with |
                 |---|---|--:|--:|
                 | [Puts](docs/PERFORMANCE.md#in-memory) | stale | 1 | 2 |
                 | [Gets](docs/PERFORMANCE.md#in-memory) | stale | 1 | 2 |
@@ -124,15 +124,24 @@ class ReportTest {
 
                 ## B
                 """);
+        Files.writeString(Files.createDirectories(root.resolve("docs")).resolve(Report.PAGE), """
+                ## Applications
+
+                | 2 million orders and counters | Stave | SQLite |
+                | Read a page: a customer's newest ten orders | 64.5 k/s (61.4–68.6) † | **145 k/s (141–152), 0.44×** |
+
+                ## Limits
+                """);
         page(
                 List.of(
-                        measured("get-1", "stave", 436_499),
-                        measured("get-1", "rocksdb-tuned", 99.96),
+                        measured("durable-64", "stave", 436_499),
+                        measured("durable-64", "rocksdb-tuned", 99.96),
                         measured("overwrite", "stave", 100),
                         measured("overwrite", "rocksdb-tuned", 450)),
                 "PROCESS_CRASH");
         String text = Files.readString(readme);
-        assertTrue(text.contains("1,024-byte values, all in the page cache | 436,000 | 100 |\n| [Restart]"), text);
+        assertTrue(text.contains("1,024-byte values, each waiting for an fsync | 436,000 | RocksDB, 100 |\n"), text);
+        assertTrue(text.contains("of 2 million orders, in memory | 64,500 | SQLite, 145,000 |\n| [Restart]"), text);
         assertTrue(text.contains("overwrites in memory are 4.5 times slower."), text);
         assertTrue(text.endsWith("\n\n## B\n") && !text.contains("stale"), text);
     }
