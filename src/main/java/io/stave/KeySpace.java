@@ -311,7 +311,7 @@ public final class KeySpace implements KeySpaceReader {
 
     /**
      * {@return the number of unexpired keys in this space} The first call after the store is opened scans the keys.
-     * From then on writers keep the count, and calls are immediate. That takes about 70 bytes of off-heap memory for
+     * From then on writers keep the count, and calls are immediate. That takes 70 to 140 bytes of off-heap memory for
      * each key in the space that has an expiry. Beyond 10,000 counted spaces, some are scanned again.
      */
     public long size() {

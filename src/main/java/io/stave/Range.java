@@ -68,8 +68,8 @@ public interface Range {
     Cursor<Entry> entries();
 
     /**
-     * {@return the number of keys in this range} Reads no values, but visits every key, except for a whole
-     * {@linkplain KeySpace#size() key space} of a store that is open for writing.
+     * {@return the number of keys in this range} Reads no values, but visits every key, except for the whole of a
+     * {@linkplain KeySpace#size() key space}, or of a store, that is open for writing.
      *
      * @since 0.7
      */

@@ -15,7 +15,6 @@ import io.stave.engine.read.ReadPath;
 import io.stave.engine.spi.ExpiryCursor;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -27,8 +26,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SpaceSizes {
 
-    /** A further space displaces the smallest one without expiring keys, or else is scanned each time. */
+    /** A further space displaces a small one without expiring keys, or else is scanned each time. */
     private static final int MAX_SPACES = 10_000;
+
+    /** A space with up to this many keys is quick to count again. */
+    private static final int MAX_SMALL_KEYS = 100;
 
     /** The prefix of the whole store. That of a key space is its name and a zero byte. */
     private static final ByteBuffer WHOLE_STORE = ByteBuffer.allocate(0);
@@ -143,7 +145,8 @@ public final class SpaceSizes {
         if (counters.size() == MAX_SPACES) {
             counters.values().stream()
                     .filter(counter -> counter.complete && !counter.hasExpiringKeys())
-                    .min(Comparator.comparingLong(counter -> counter.permanent))
+                    .filter(counter -> counter.permanent <= MAX_SMALL_KEYS)
+                    .findAny()
                     .ifPresent(this::drop);
         }
         return counters.size() < MAX_SPACES;

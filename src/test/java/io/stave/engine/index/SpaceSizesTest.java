@@ -180,7 +180,7 @@ class SpaceSizesTest {
     }
 
     @Test
-    void spaceBeyondTheLimitDisplacesASmallerOne() {
+    void spaceBeyondTheLimitDisplacesASmallOne() {
         for (int i = 0; i < 10_000; i++) {
             assertEquals(0, store.space("s" + i).size());
         }
