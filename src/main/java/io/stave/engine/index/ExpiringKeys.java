@@ -119,9 +119,9 @@ final class ExpiringKeys {
         private long expiringWithin(long start, long millis) {
             long sum = 0;
             for (long done = 0; done < millis; ) {
-                long aligned = Long.numberOfTrailingZeros(start + done);
-                long fitting = Long.SIZE - 1 - Long.numberOfLeadingZeros(millis - done);
-                int level = (int) Math.min(LEVELS - 1, Math.min(aligned, fitting) / LEVEL_BITS);
+                int aligned = Long.numberOfTrailingZeros(start + done);
+                int fitting = Long.SIZE - 1 - Long.numberOfLeadingZeros(millis - done);
+                int level = Math.min(LEVELS - 1, Math.min(aligned, fitting) / LEVEL_BITS);
                 sum += expiringIn(start + done, level);
                 done += 1L << (LEVEL_BITS * level);
             }
