@@ -273,7 +273,7 @@ public final class SpaceSizes {
         }
     }
 
-    /** The expiries of one space cannot be told from the others, so they are freed together. That is rare. */
+    /** The tables cannot list the expiries of one space, so all are freed together. That is rare. */
     private void drop(Counter counter) {
         if (!counter.dropped && counter.hasExpiringKeys()) {
             dropAll();
