@@ -499,6 +499,7 @@ class TransactionRangeTest {
             tx.delete(head);
             if (attempts.get() <= lostAttempts) {
                 CompletableFuture.runAsync(() -> store.put(head, VALUE)).join();
+                TransactionTest.outlastUnqueuedRetries();
                 return false;
             }
             started.add(Background.start(() -> store.runInTransaction(rival)).awaitWaiting());

@@ -361,12 +361,19 @@ class TransactionTest {
         assertThrows(StoreClosedException.class, () -> run(tx -> tx.get(KEY)));
     }
 
+    /** In its first 200 microseconds, a call retries without entering the queue. */
+    static void outlastUnqueuedRetries() {
+        long start = System.nanoTime();
+        Background.await(() -> System.nanoTime() - start > 200_000);
+    }
+
     @Test
     void interruptedTransactionWaitsForARetryingOneAndKeepsItsFlag() throws Exception {
         CompletableFuture<Background<Boolean>> rival = new CompletableFuture<>();
         run(tx -> {
             tx.put(numbers, "a", tx.getOrDefault(numbers, "a", 0L) + 1);
             inFirstAttempt(() -> numbers.put("a", 10L));
+            outlastUnqueuedRetries();
             if (attempts.get() == 2) {
                 rival.complete(Background.run(this::doubleWhileInterrupted).awaitWaiting());
             }
