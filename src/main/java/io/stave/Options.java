@@ -78,7 +78,7 @@ public final class Options {
         RecoveryProgress recoveryProgress = RecoveryProgress.NONE;
         InstantSource clock = InstantSource.system();
         MergePolicy mergePolicy = MergePolicy.automatic();
-        long snapshotBytes = 64 * MIB;
+        long snapshotBytes = 80 * MIB;
         StoreListener listener = StoreListener.NONE;
         int blobThreshold = Stave.MAX_VALUE_LENGTH;
         int blobChunkLength = (int) (8 * MIB);
@@ -338,12 +338,12 @@ public final class Options {
 
     /**
      * Limits the off-heap memory that each open {@link Snapshot} may use to track keys that are overwritten, deleted or
-     * expired after it was opened. This takes 28 to 35 bytes per key from 100,000 keys on, allocated on demand. A
-     * snapshot that exceeds the limit fails with {@link SnapshotOverflowException}; writers are unaffected.
+     * expired after it was opened. This takes up to 35 bytes per key, allocated on demand. A snapshot that exceeds the
+     * limit fails with {@link SnapshotOverflowException}; writers are unaffected.
      *
-     * <p>A higher limit lets a snapshot stay open longer under heavy writes. The default covers about two million keys.
+     * <p>A higher limit lets a snapshot stay open longer under heavy writes. The default covers about 2.4 million keys.
      *
-     * @param bytes at least 64 KiB; default 64 MiB
+     * @param bytes at least 64 KiB; default 80 MiB
      * @return a copy with this setting
      * @throws IllegalArgumentException if out of range
      */

@@ -26,6 +26,8 @@ import java.util.Objects;
  * @param segments the live segments, ordered by id
  * @param recovery the same as {@link StaveReader#recoveryReport()}
  * @param rangeIndex memory usage of the range index; since 0.7
+ * @param sizes the key spaces whose size is cached; since 0.8
+ * @param transactions counters of transactions and updates; since 0.8
  * @since 0.1
  */
 public record Stats(
@@ -43,7 +45,9 @@ public record Stats(
         BackPressure backPressure,
         List<SegmentStats> segments,
         RecoveryReport recovery,
-        RangeIndex rangeIndex) {
+        RangeIndex rangeIndex,
+        Sizes sizes,
+        Transactions transactions) {
 
     /** Rejects null components and makes an immutable copy of the list. */
     public Stats {
@@ -59,6 +63,45 @@ public record Stats(
         segments = List.copyOf(segments);
         Objects.requireNonNull(recovery, "recovery");
         Objects.requireNonNull(rangeIndex, "rangeIndex");
+        Objects.requireNonNull(sizes, "sizes");
+        Objects.requireNonNull(transactions, "transactions");
+    }
+
+    /** Creates the statistics of a store without cached sizes and transactions. */
+    public Stats(
+            Instant time,
+            long uptimeNanos,
+            long keys,
+            long lastVersion,
+            Space space,
+            Blobs blobs,
+            Keydir keydir,
+            Operations operations,
+            Commits commits,
+            Merges merges,
+            Snapshots snapshots,
+            BackPressure backPressure,
+            List<SegmentStats> segments,
+            RecoveryReport recovery,
+            RangeIndex rangeIndex) {
+        this(
+                time,
+                uptimeNanos,
+                keys,
+                lastVersion,
+                space,
+                blobs,
+                keydir,
+                operations,
+                commits,
+                merges,
+                snapshots,
+                backPressure,
+                segments,
+                recovery,
+                rangeIndex,
+                new Sizes(0, 0),
+                new Transactions(0, 0, 0, 0));
     }
 
     /** Creates the statistics of a store without a range index. */
@@ -104,6 +147,26 @@ public record Stats(
      * @since 0.7
      */
     public record RangeIndex(long bytes, long limit) {}
+
+    /**
+     * The key spaces whose {@linkplain KeySpace#size() size} the store keeps up to date.
+     *
+     * @param spaces their number. The whole store counts as one
+     * @param bytes the memory for the expiries of their keys. Beyond 16 KiB, it is off-heap
+     * @since 0.8
+     */
+    public record Sizes(int spaces, long bytes) {}
+
+    /**
+     * Counters of {@linkplain Transaction transactions}, including {@linkplain Stave#update updates} and increments.
+     *
+     * @param commits those that have committed, even without writes
+     * @param conflicts attempts that were discarded because something that they had read changed
+     * @param queuedNanos the total time that calls have waited for conflicting ones, in nanoseconds
+     * @param timeouts how often a function lost its place in the queue because it kept others waiting for too long
+     * @since 0.8
+     */
+    public record Transactions(long commits, long conflicts, long queuedNanos, long timeouts) {}
 
     /**
      * Disk usage of all segments.

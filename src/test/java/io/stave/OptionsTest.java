@@ -24,7 +24,7 @@ class OptionsTest {
         assertTrue(options.createIfMissing());
         assertSame(RecoveryProgress.NONE, options.recoveryProgress());
         assertSame(InstantSource.system(), options.clock());
-        assertEquals(64L << 20, options.snapshotBytes());
+        assertEquals(80L << 20, options.snapshotBytes());
         assertSame(StoreListener.NONE, options.listener());
     }
 

@@ -15,6 +15,7 @@ import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.TestClock;
+import io.stave.engine.transaction.Turns;
 import io.stave.engine.write.ReadSet;
 import io.stave.engine.write.WriteRequest;
 import java.lang.reflect.InvocationHandler;
@@ -499,7 +500,7 @@ class TransactionRangeTest {
             tx.delete(head);
             if (attempts.get() <= lostAttempts) {
                 CompletableFuture.runAsync(() -> store.put(head, VALUE)).join();
-                TransactionTest.outlastUnqueuedRetries();
+                Turns.outlastUnqueuedRetries();
                 return false;
             }
             started.add(Background.start(() -> store.runInTransaction(rival)).awaitWaiting());

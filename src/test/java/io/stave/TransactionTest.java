@@ -14,15 +14,19 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.Allocations;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.TestClock;
+import io.stave.engine.transaction.Turns;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Conflicts are produced by writing to the store directly from inside the function. */
 class TransactionTest {
@@ -308,6 +312,68 @@ class TransactionTest {
         assertFalse(store.contains(KEY));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void callThatCrossesTheSizeLimitThrowsAndTheAttemptCannotCommit(boolean reads) {
+        byte[] value = new byte[Stave.MAX_VALUE_LENGTH - 100];
+        AtomicBoolean caught = new AtomicBoolean();
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> run(tx -> {
+                    for (byte i = 1; i <= 4; i++) {
+                        tx.put(new byte[] {i}, value);
+                    }
+                    try {
+                        if (reads) {
+                            tx.get(new byte[1000]);
+                        } else {
+                            tx.put(new byte[1000], KEY);
+                        }
+                    } catch (IllegalArgumentException e) {
+                        caught.set(true);
+                    }
+                }));
+        assertTrue(caught.get());
+        assertEquals(1, attempts.get());
+        assertEquals(0, store.stats().keys());
+    }
+
+    @Test
+    void interruptedAttemptIsNotRetriedEvenAfterAConflict() {
+        RuntimeException cancelled = new IllegalStateException(new RuntimeException(new InterruptedException()));
+        RuntimeException thrown = assertThrows(
+                RuntimeException.class,
+                () -> run(tx -> {
+                    tx.put(numbers, "sum", tornSum(tx));
+                    if (attempts.get() == 1) {
+                        throw cancelled;
+                    }
+                }));
+        assertSame(cancelled, thrown);
+        assertNull(numbers.get("sum"));
+    }
+
+    @Test
+    void exceptionThatIsItsOwnCausePropagates() {
+        RuntimeException outer = new RuntimeException();
+        outer.initCause(new RuntimeException(outer));
+        assertSame(
+                outer,
+                assertThrows(
+                        RuntimeException.class,
+                        () -> run(tx -> {
+                            throw outer;
+                        })));
+    }
+
+    @Test
+    void statisticsCountCommitsAndConflicts() {
+        run(tx -> tx.put(numbers, "sum", tornSum(tx)));
+        numbers.increment("sum", 1);
+        assertThrows(ArithmeticException.class, () -> numbers.increment("sum", Long.MAX_VALUE));
+        assertEquals(new Stats.Transactions(2, 1, 0, 0), store.stats().transactions());
+    }
+
     @Test
     void transactionCopiesArraysOnPutAndGet() {
         store.put(KEY, new byte[] {7});
@@ -361,19 +427,13 @@ class TransactionTest {
         assertThrows(StoreClosedException.class, () -> run(tx -> tx.get(KEY)));
     }
 
-    /** In its first 200 microseconds, a call retries without entering the queue. */
-    static void outlastUnqueuedRetries() {
-        long start = System.nanoTime();
-        Background.await(() -> System.nanoTime() - start > 200_000);
-    }
-
     @Test
     void interruptedTransactionWaitsForARetryingOneAndKeepsItsFlag() throws Exception {
         CompletableFuture<Background<Boolean>> rival = new CompletableFuture<>();
         run(tx -> {
             tx.put(numbers, "a", tx.getOrDefault(numbers, "a", 0L) + 1);
             inFirstAttempt(() -> numbers.put("a", 10L));
-            outlastUnqueuedRetries();
+            Turns.outlastUnqueuedRetries();
             if (attempts.get() == 2) {
                 rival.complete(Background.run(this::doubleWhileInterrupted).awaitWaiting());
             }

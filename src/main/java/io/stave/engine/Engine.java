@@ -67,21 +67,21 @@ public final class Engine extends AbstractStoreReader
     private final TransactionContext transactions;
 
     private Engine(StoreComponents components, Options options) {
-        super(components.reads, components.events, components.keys, components.views);
+        super(components.storage.reads, components.events, components.queries.keys(), components.queries.views());
         this.components = components;
         this.closer = new StoreCloser(components);
         this.options = options;
-        this.expiries = new PutExpiry(components.writeQueue, components.reads, components.clock);
+        this.expiries = new PutExpiry(components.writes.queue, components.storage.reads, components.storage.clock);
         this.transactions = new TransactionContext(
                 this,
-                components.writeQueue,
-                components.reads,
-                components.clock,
+                components.writes.queue,
+                components.storage.reads,
+                components.storage.clock,
                 components.events,
                 this::range,
                 this::submit,
-                components.blobs::isBlobLength,
-                new TurnQueue());
+                components.writes.blobs::isBlobLength,
+                new TurnQueue(components.settings.clock(), components.storage.counters.transactions));
     }
 
     /** Implements {@link Stave#open(Path, Options)}. */
@@ -193,7 +193,7 @@ public final class Engine extends AbstractStoreReader
         long millis = ExpiryClock.millis(expiry);
         for (PointReads.Stored there = expiries.stored(key); there != null; there = expiries.stored(key)) {
             ByteBuffer value = ByteBuffer.wrap(there.value());
-            Fingerprint fingerprint = components.reads.fingerprint(key);
+            Fingerprint fingerprint = components.storage.reads.fingerprint(key);
             Durability durability = durability(writeOptions);
             // For a blob, only the reference is rewritten.
             Write again = there.blob()
@@ -209,24 +209,24 @@ public final class Engine extends AbstractStoreReader
 
     @Override
     public BlobWriter openWriter(byte[] key, WriteOptions writeOptions) {
-        return components.blobs.openWriter(KeyBytes.of(key), writeOptions);
+        return components.writes.blobs.openWriter(KeyBytes.of(key), writeOptions);
     }
 
     @Override
     public BlobUpload beginUpload(byte[] key) {
-        return components.blobs.beginUpload(KeyBytes.of(key));
+        return components.writes.blobs.beginUpload(KeyBytes.of(key));
     }
 
     @Override
     public BlobUpload resumeUpload(long id) {
-        components.load.await();
-        return components.blobs.resumeUpload(id);
+        components.storage.load.await();
+        return components.writes.blobs.resumeUpload(id);
     }
 
     @Override
     public List<PendingUpload> uploads() {
-        components.load.await();
-        return components.blobs.uploads();
+        components.storage.load.await();
+        return components.writes.blobs.uploads();
     }
 
     @Override
@@ -248,7 +248,7 @@ public final class Engine extends AbstractStoreReader
             throw new IllegalArgumentException("putAsync does not support keepExpiry; use compareAndSetAsync");
         }
         checkValue(value);
-        return components.writeQueue.writeAsync(
+        return components.writes.queue.writeAsync(
                 put(key, value, Condition.ALWAYS, 0, writeOptions), writeOptions.overflow());
     }
 
@@ -269,18 +269,18 @@ public final class Engine extends AbstractStoreReader
         checkValue(value);
         long expiry = expiries.expiry(key, expectedVersion, writeOptions);
         Write write = put(key, value, expiry, Condition.VERSION, expectedVersion, writeOptions);
-        return components.writeQueue.writeAsync(write, writeOptions.overflow());
+        return components.writes.queue.writeAsync(write, writeOptions.overflow());
     }
 
     @Override
     public CompletableFuture<Long> deleteAsync(byte[] key, WriteOptions writeOptions) {
-        return components.writeQueue.writeAsync(
+        return components.writes.queue.writeAsync(
                 delete(KeyBytes.of(key), Condition.PRESENT, 0, writeOptions), writeOptions.overflow());
     }
 
     @Override
     public CompletableFuture<Long> deleteAsync(ByteBuffer key, WriteOptions writeOptions) {
-        return components.writeQueue.writeAsync(
+        return components.writes.queue.writeAsync(
                 delete(KeyBytes.of(key), Condition.PRESENT, 0, writeOptions), writeOptions.overflow());
     }
 
@@ -299,7 +299,7 @@ public final class Engine extends AbstractStoreReader
     private void submit(WriteRequest request) {
         while (true) {
             try {
-                long unused = components.writeQueue.write(request);
+                long unused = components.writes.queue.write(request);
                 return;
             } catch (StoreFullException e) {
                 awaitRoom(request.onlyDeletes(), e);
@@ -316,20 +316,20 @@ public final class Engine extends AbstractStoreReader
         if (batch.store() instanceof Engine owner && !owner.equals(this)) {
             throw new IllegalArgumentException("the batch uses key spaces of another store");
         }
-        return WriteRequest.of(batch, components.reads, components.clock, durability(writeOptions));
+        return WriteRequest.of(batch, components.storage.reads, components.storage.clock, durability(writeOptions));
     }
 
     @Override
     public CompletableFuture<BatchResult> applyAsync(Batch batch, WriteOptions writeOptions) {
         WriteRequest request = batch(batch, writeOptions);
-        return components.writeQueue.writeAsync(request, writeOptions.overflow(), request::result);
+        return components.writes.queue.writeAsync(request, writeOptions.overflow(), request::result);
     }
 
     @Override
     public void sync() {
         Object jfrEvent = components.events.beginOperation();
         try {
-            components.writeQueue.sync();
+            components.writes.queue.sync();
         } finally {
             components.events.ended(jfrEvent, "sync");
         }
@@ -344,7 +344,7 @@ public final class Engine extends AbstractStoreReader
     public Snapshot snapshot() {
         Object jfrEvent = components.events.beginOperation();
         try {
-            return components.snapshots.open(components.keys);
+            return components.queries.snapshot();
         } finally {
             components.events.ended(jfrEvent, "snapshot");
         }
@@ -353,45 +353,47 @@ public final class Engine extends AbstractStoreReader
     @Override
     public MergePlan planMerge() {
         ensureOpen();
-        return components.errorHandler.reporting(() -> components.merger.plan(null));
+        return components.errorHandler.reporting(() -> components.maintenance.merger.plan(null));
     }
 
     @Override
     public MergePlan planMerge(Collection<Long> segmentIds) {
         ensureOpen();
-        return components.errorHandler.reporting(() -> components.merger.plan(segmentIds));
+        return components.errorHandler.reporting(() -> components.maintenance.merger.plan(segmentIds));
     }
 
     @Override
     public MergeReport merge() {
-        return components.errorHandler.reporting(() -> components.merger.merge(null));
+        return components.errorHandler.reporting(() -> components.maintenance.merger.merge(null));
     }
 
     @Override
     public MergeReport merge(Collection<Long> segmentIds) {
-        return components.errorHandler.reporting(() -> components.merger.merge(segmentIds));
+        return components.errorHandler.reporting(() -> components.maintenance.merger.merge(segmentIds));
     }
 
     @Override
     public CheckpointReport checkpoint(Path path) {
-        return takeCheckpoint(path, target -> components.checkpoints.take(target, true));
+        return takeCheckpoint(path, target -> components.maintenance.checkpoints.take(target, true));
     }
 
     @Override
     public void checkpoint(Path path, Predicate<Path> verify) {
         var unused = takeCheckpoint(
-                path, target -> components.checkpoints.take(target, true, name -> verify.test(path.resolve(name))));
+                path,
+                target ->
+                        components.maintenance.checkpoints.take(target, true, name -> verify.test(path.resolve(name))));
     }
 
     @Override
     public boolean prepareCheckpoint() {
         ensureOpen();
-        return components.imageSaver.requestCatchUp();
+        return components.maintenance.imageSaver.requestCatchUp();
     }
 
     @Override
     public CheckpointReport checkpointCopy(Path path) {
-        return takeCheckpoint(path, target -> components.checkpoints.take(target, false));
+        return takeCheckpoint(path, target -> components.maintenance.checkpoints.take(target, false));
     }
 
     private CheckpointReport takeCheckpoint(Path path, Function<StoreDirectory, CheckpointReport> take) {
@@ -422,7 +424,7 @@ public final class Engine extends AbstractStoreReader
 
     @Override
     public RecoveryReport recoveryReport() {
-        return components.load.awaitReport();
+        return components.storage.load.awaitReport();
     }
 
     @Override
@@ -446,7 +448,7 @@ public final class Engine extends AbstractStoreReader
             Condition condition,
             long expectedVersion,
             WriteOptions writeOptions) {
-        if (!components.blobs.isBlobLength(value.remaining())) {
+        if (!components.writes.blobs.isBlobLength(value.remaining())) {
             return writeOptions.keepExpiry()
                     ? expiries.write(
                             key,
@@ -460,7 +462,7 @@ public final class Engine extends AbstractStoreReader
         BlobCommit.Condition blobCondition = new BlobCommit.Condition(condition, expectedVersion);
         Object jfrEvent = components.events.beginOperation();
         try {
-            return components.blobs.put(key, value, blobCondition, writeOptions);
+            return components.writes.blobs.put(key, value, blobCondition, writeOptions);
         } catch (StoreIOException e) {
             components.errorHandler.recoverable().failed(Work.WRITES, e);
             throw e;
@@ -474,7 +476,7 @@ public final class Engine extends AbstractStoreReader
         try {
             while (true) {
                 try {
-                    return components.writeQueue.write(write);
+                    return components.writes.queue.write(write);
                 } catch (StoreFullException e) {
                     awaitRoom(!write.isPut(), e);
                 }
@@ -489,7 +491,7 @@ public final class Engine extends AbstractStoreReader
      * that a full store can be emptied.
      */
     private void awaitRoom(boolean onlyDeletes, StoreFullException refusal) {
-        if (!onlyDeletes || !components.backgroundMerge.awaitRoom()) {
+        if (!onlyDeletes || !components.maintenance.backgroundMerge.awaitRoom()) {
             throw refusal;
         }
     }
@@ -497,7 +499,7 @@ public final class Engine extends AbstractStoreReader
     private Write put(
             KeyBytes key, ByteBuffer value, Condition condition, long expectedVersion, WriteOptions writeOptions) {
         checkValue(value);
-        return put(key, value, components.clock.expiry(writeOptions), condition, expectedVersion, writeOptions);
+        return put(key, value, components.storage.clock.expiry(writeOptions), condition, expectedVersion, writeOptions);
     }
 
     private Write put(
@@ -509,7 +511,7 @@ public final class Engine extends AbstractStoreReader
             WriteOptions writeOptions) {
         return Write.put(
                 key,
-                components.reads.fingerprint(key),
+                components.storage.reads.fingerprint(key),
                 value,
                 expiry,
                 condition,
@@ -519,7 +521,7 @@ public final class Engine extends AbstractStoreReader
 
     private Write delete(KeyBytes key, Condition condition, long expectedVersion, WriteOptions writeOptions) {
         return Write.delete(
-                key, components.reads.fingerprint(key), condition, expectedVersion, durability(writeOptions));
+                key, components.storage.reads.fingerprint(key), condition, expectedVersion, durability(writeOptions));
     }
 
     @Override

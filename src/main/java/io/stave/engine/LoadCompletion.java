@@ -39,14 +39,14 @@ final class LoadCompletion implements KeydirLoad.Observer {
 
     @Override
     public void completed() {
-        store.sealer.cleanUpAfterOpen(List.of(), store.load.takeWithoutHint());
+        store.writes.sealer.cleanUpAfterOpen(List.of(), store.storage.load.takeWithoutHint());
         if (!orphanedBlobs.isEmpty()) {
             // A write during the load may have replaced a blob's last reference. That write must be durable before the
             // blob is deleted, and a snapshot may still need the blob.
-            store.writeQueue.force();
-            orphanedBlobs.forEach(id -> store.snapshots.releaseBlob(0, () -> store.blobs.delete(id)));
+            store.writes.queue.force();
+            orphanedBlobs.forEach(id -> store.storage.pinnedFiles.deleteBlob(0, () -> store.writes.blobs.delete(id)));
         }
-        store.load.forEachUnread(this::verifyHint);
+        store.storage.load.forEachUnread(this::verifyHint);
     }
 
     /** Ordered reads and merges need the hints that the load has skipped. */
@@ -57,7 +57,7 @@ final class LoadCompletion implements KeydirLoad.Observer {
         try {
             SegmentHint.verify(store.directory, segment, recovered.hash());
         } catch (BadHintException e) {
-            store.sealer.cleanUpAfterOpen(List.of(), List.of(segment));
+            store.writes.sealer.cleanUpAfterOpen(List.of(), List.of(segment));
         }
     }
 

@@ -3,6 +3,7 @@ package io.stave.engine;
 import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
 import io.stave.engine.format.compression.ZstdLibrary;
+import io.stave.engine.lock.StackGuard;
 import io.stave.engine.segments.Reclaimer;
 import java.io.IOException;
 import java.util.concurrent.locks.ReentrantLock;
@@ -27,7 +28,8 @@ public final class StoreCloser {
      * may still be using it. Calling this again resumes from there.
      */
     public void close() throws IOException {
-        if (components.writeQueue.inCallback() || components.events.isCurrentThread()) {
+        StackGuard.ensureRoom();
+        if (components.writes.queue.inCallback() || components.events.isCurrentThread()) {
             // A thread that is already closing the store waits for callbacks and listeners, so blocking here would
             // deadlock.
             if (!lock.tryLock()) {
@@ -57,7 +59,7 @@ public final class StoreCloser {
             // Possibly out of memory. The lock and the mappings must still be released.
             failure = e;
         }
-        components.sealer.close();
+        components.writes.sealer.close();
         failure = failure == null ? unreportedFailure() : failure;
         stopReads();
         components.events.close();
@@ -86,7 +88,7 @@ public final class StoreCloser {
         components.closed = true;
         try {
             stopWriters(false);
-            components.sealer.close();
+            components.writes.sealer.close();
             stopReads();
             releaseResources(components.reclaimer.close());
         } catch (IOException | RuntimeException | Error e) {
@@ -96,37 +98,35 @@ public final class StoreCloser {
 
     /** Stops all writers except the sealer, which is still needed. */
     private void stopWriters(boolean saveImage) {
-        components.sealer.stopRebuildingHints(); // first, because other components wait for the sealer
-        components.load.cancel();
-        components.blobs.close();
-        components.checkpoints.close();
-        components.sweeper.close();
-        components.merger.close();
-        components.backgroundMerge.close();
-        components.imageSaver.close();
+        components.writes.sealer.stopRebuildingHints(); // first, because other components wait for the sealer
+        components.storage.load.cancel();
+        components.writes.blobs.close();
+        components.maintenance.checkpoints.close();
+        components.maintenance.sweeper.close();
+        components.maintenance.merger.close();
+        components.maintenance.backgroundMerge.close();
+        components.maintenance.imageSaver.close();
         if (saveImage) {
-            components.imageSaver.saveBeforeClose();
+            components.maintenance.imageSaver.saveBeforeClose();
         }
-        if (!components.writeQueue.close()) {
+        if (!components.writes.queue.close()) {
             components.logger.warn(
                     "closing without waiting for a future's callback, which has not returned. Later futures complete"
                             + " when it does. Block or call System.exit on another thread.",
                     null);
         }
-        components.periodicSync.close();
+        components.writes.periodicSync.close();
         components.housekeeping.close();
         if (!components.settings.inline()) {
             components.statsFile.close();
         }
-        components.manifestEditor.ignoreFollowers();
+        components.storage.manifestEditor.ignoreFollowers();
     }
 
     private void stopReads() {
-        components.snapshots.close();
-        components.reads.close();
-        components.index.close();
-        components.sizes.close();
-        components.changeSignal.changed(); // wakes change feed readers so that they see the close
+        components.queries.close();
+        components.storage.reads.close();
+        components.writes.changeSignal.changed(); // wakes change feed readers so that they see the close
     }
 
     /** Syncs and seals the log, and releases unused reserved sequences. A failed store is left untouched (I8). */
@@ -134,25 +134,25 @@ public final class StoreCloser {
         if (components.errorHandler.failed()) {
             return;
         }
-        components.log.force();
-        components.liveBlobs.takeUnreferenced().forEach(components::removeBlob);
-        components.log.end();
-        if (components.sealer.await() != null) {
+        components.writes.log.force();
+        components.storage.liveBlobs.takeUnreferenced().forEach(components.writes::removeBlob);
+        components.writes.log.end();
+        if (components.writes.sealer.await() != null) {
             components.logger.debug("closed with unsealed segments; the next open will seal them", null);
         }
         if (components.errorHandler.failed()) {
             return;
         }
-        if (components.log.unsealed().isEmpty()) {
+        if (components.writes.log.unsealed().isEmpty()) {
             closeCleanly();
         }
-        components.space.refill();
+        components.storage.space.refill();
     }
 
     /** Installs the final MANIFEST. A full disk is harmless here: the reserved sequences are just skipped. */
     private void closeCleanly() {
         try {
-            components.manifestEditor.closeCleanly(components.writeQueue.lastSequence());
+            components.storage.manifestEditor.closeCleanly(components.writes.queue.lastSequence());
         } catch (StoreFullException e) {
             components.logger.debug("no disk space to release the reserved versions", e);
         }
@@ -177,17 +177,18 @@ public final class StoreCloser {
     private void releaseResources(boolean readersLeft) throws IOException {
         try (components.directory;
                 components.lock) {
-            components.segments.all().forEach(segment -> segment.hint().close());
+            components.storage.segments.all().forEach(segment -> segment.hint().close());
             if (readersLeft) {
-                components.segments.all().forEach(segment -> segment.mapping().release());
-                components.keydir.close();
-                components.load.abandon();
+                components.storage.segments.all().forEach(segment -> segment.mapping()
+                        .release());
+                components.storage.keydir.close();
+                components.storage.load.abandon();
                 components.reclaimer.close(); // frees the tables that the keydir just retired
                 components.keydirHandle.close();
             }
-            components.log.close();
-            ZstdLibrary.removeLender(components.zstdLender);
-            components.space.close();
+            components.writes.log.close();
+            ZstdLibrary.removeLender(components.storage.zstdLender);
+            components.storage.space.close();
         }
     }
 }

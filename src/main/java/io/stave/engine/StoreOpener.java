@@ -35,7 +35,7 @@ public final class StoreOpener {
         Object jfrEvent = events.beginOpen();
         try {
             StoreComponents components = open(StoreContext.of(directory, options, events, settings));
-            events.opened(jfrEvent, components.load.report());
+            events.opened(jfrEvent, components.storage.load.report());
             return components;
         } catch (IOException | RuntimeException | Error e) {
             events.notOpened(jfrEvent, e);
@@ -104,24 +104,24 @@ public final class StoreOpener {
 
     /** Starts background work. */
     private static void start(StoreComponents components, Recovery.Recovered recovered, Options options) {
-        components.space.refill();
-        ZstdLibrary.addLender(components.zstdLender);
-        components.sealer.cleanUpAfterOpen(recovered.left(), recovered.withoutHint());
-        components.load.start(new LoadCompletion(components, recovered));
-        boolean deferred = components.load.isDeferred();
+        components.storage.space.refill();
+        ZstdLibrary.addLender(components.storage.zstdLender);
+        components.writes.sealer.cleanUpAfterOpen(recovered.left(), recovered.withoutHint());
+        components.storage.load.start(new LoadCompletion(components, recovered));
+        boolean deferred = components.storage.load.isDeferred();
         // In these cases, only the merge thread knows whether there is anything to do.
         boolean undecided = deferred
-                || components.segments.list().stream()
+                || components.storage.segments.list().stream()
                         .anyMatch(segment -> segment.earliestExpiry() != Segment.NO_EXPIRY);
         if (!components.settings.inline()) {
-            components.catchUp.atOpen(undecided);
+            components.maintenance.catchUp.atOpen(undecided);
         }
         if (!deferred) {
-            components.backgroundMerge.start();
+            components.maintenance.backgroundMerge.start();
         }
         components.housekeeping.execute(StoreLog::prepare);
         if (undecided || options.compression() != null) { // compression may not be ready yet
-            components.backgroundMerge.wakeToSweep();
+            components.maintenance.backgroundMerge.wakeToSweep();
         }
     }
 

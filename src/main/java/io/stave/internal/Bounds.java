@@ -83,6 +83,17 @@ public record Bounds(byte[] from, byte @Nullable [] to, boolean descending) {
                 low != null && compare(low, from) > 0 ? low : from, compare(high, to) < 0 ? high : to, descending);
     }
 
+    /** Whether the two ranges overlap or are adjacent. */
+    public boolean touches(Bounds other) {
+        return compare(from, other.to) <= 0 && compare(other.from, to) <= 0;
+    }
+
+    /** The smallest ascending range that includes both. */
+    public Bounds span(Bounds other) {
+        return new Bounds(
+                compare(from, other.from) <= 0 ? from : other.from, compare(to, other.to) >= 0 ? to : other.to, false);
+    }
+
     public Bounds reversed() {
         return new Bounds(from, to, !descending);
     }

@@ -140,6 +140,7 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
             space(list);
             memory(list);
             operations(list);
+            transactions(list);
             commits(list);
             merges(list);
             state(list);
@@ -227,6 +228,30 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
                         .oldestNanos());
         bytes(list, "stave.snapshots.undo", "Off-heap memory used by snapshots", stats -> stats.snapshots()
                 .undoBytes());
+        bytes(list, "stave.sizes.memory", "Memory used to keep the sizes of key spaces", stats -> stats.sizes()
+                .bytes());
+    }
+
+    private static void transactions(MeterList list) {
+        list.counter(
+                "stave.transactions.commits",
+                "operations",
+                "Transactions and updates that have committed",
+                stats -> stats.transactions().commits());
+        list.counter(
+                "stave.transactions.conflicts",
+                "operations",
+                "Attempts of transactions and updates that ended in a conflict",
+                stats -> stats.transactions().conflicts());
+        list.secondsCounter(
+                "stave.transactions.queued",
+                "Time that transactions and updates have waited for conflicting ones",
+                stats -> stats.transactions().queuedNanos());
+        list.counter(
+                "stave.transactions.timeouts",
+                "operations",
+                "Functions that lost their place in the queue because they kept others waiting",
+                stats -> stats.transactions().timeouts());
     }
 
     private static void operations(MeterList list) {

@@ -13,7 +13,6 @@ import io.stave.engine.recovery.KeydirLoad;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.function.IntPredicate;
-import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 
 /** Gives tests access to internals of an open store that the public API does not expose. */
@@ -27,12 +26,12 @@ public final class StoreInternals {
 
     /** Returns the background merge of an inline store. */
     public static BackgroundMerge backgroundMerge(Stave store) {
-        return components(store).backgroundMerge;
+        return components(store).maintenance.backgroundMerge;
     }
 
     /** Returns the periodic sync of an inline store, which has no timer to trigger it. */
     public static PeriodicSync periodicSync(Stave store) {
-        return components(store).periodicSync;
+        return components(store).writes.periodicSync;
     }
 
     /** Saves the whole keydir image, if the store has a compact keydir. */
@@ -43,7 +42,7 @@ public final class StoreInternals {
     /** Saves some tables of the keydir image, if the store has a compact keydir. */
     public static void saveTables(Stave store, IntPredicate chosen) {
         try {
-            if (components(store).keydir instanceof CompactKeydir) {
+            if (components(store).storage.keydir instanceof CompactKeydir) {
                 imageSaver(store)
                         .save(IntStream.range(0, CompactKeydir.stripes())
                                 .filter(chosen)
@@ -56,12 +55,13 @@ public final class StoreInternals {
     }
 
     public static ImageSaver imageSaver(Stave store) {
-        return components(store).imageSaver;
+        return components(store).maintenance.imageSaver;
     }
 
     /** Returns the table of the keydir that a key belongs to. */
     public static int tableOf(Stave store, byte[] key) {
-        return CompactKeydir.stripeOf(components(store).reads.fingerprint(new KeyBytes(key, 0, key.length)).high);
+        return CompactKeydir.stripeOf(
+                components(store).storage.reads.fingerprint(new KeyBytes(key, 0, key.length)).high);
     }
 
     /**
@@ -76,7 +76,7 @@ public final class StoreInternals {
     }
 
     public static KeydirLoad keydirLoad(Stave store) {
-        return components(store).load;
+        return components(store).storage.load;
     }
 
     /** Returns the dependencies of a change cursor, for building one with a small search window. */
@@ -87,33 +87,17 @@ public final class StoreInternals {
     /** As above, but runs an action after each read of the store's published version. */
     public static StoreChanges.Store changes(Stave store, Runnable behindVersion) {
         StoreComponents parts = components(store);
-        LongSupplier published = () -> {
-            long now = parts.snapshots.published();
+        return parts.changeFeeds(() -> {
+            long now = parts.storage.publication.published();
             behindVersion.run();
             return now;
-        };
-        return new StoreChanges.Store(
-                parts.manifestEditor.storeId(),
-                new WriterChangeSource(
-                        parts.reads,
-                        published,
-                        parts.writeQueue::lastSequence,
-                        parts.log,
-                        parts.writeQueue::force,
-                        parts.manifestEditor,
-                        parts.changeSignal,
-                        parts.errorHandler),
-                parts.reads,
-                parts.changes.hash(),
-                parts.changes.blobs(),
-                parts.clock,
-                parts.events);
+        });
     }
 
     /** Takes a checkpoint in any kind of directory, which the caller closes. */
     public static CheckpointReport checkpoint(Stave store, StoreDirectory target) {
         return components(store)
                 .errorHandler
-                .reporting(() -> components(store).checkpoints.take(target, true));
+                .reporting(() -> components(store).maintenance.checkpoints.take(target, true));
     }
 }

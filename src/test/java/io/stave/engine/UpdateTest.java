@@ -15,6 +15,7 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.engine.support.TestClock;
+import io.stave.engine.transaction.Turns;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,6 +24,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -137,6 +139,25 @@ class UpdateTest {
         assertArrayEquals(LARGE, store.update(KEY, value -> LARGE));
     }
 
+    @Test
+    void updateThatOtherThreadsAlwaysOvertakeSaysSo() {
+        WriteOptions unsynced = WriteOptions.defaults().durability(Durability.OS);
+        ExecutorService rival = Executors.newSingleThreadExecutor();
+        try {
+            String message = assertThrows(
+                            IllegalStateException.class,
+                            () -> store.update(KEY, value -> {
+                                CompletableFuture.runAsync(() -> store.put(KEY, VALUE, unsynced), rival)
+                                        .join();
+                                return LARGE;
+                            }))
+                    .getMessage();
+            assertTrue(message.startsWith("Update not applied: another thread wrote the key"), message);
+        } finally {
+            rival.shutdown();
+        }
+    }
+
     /** While an update retries after a conflict, a new one waits for it instead of conflicting again. */
     @Test
     void newUpdateWaitsForOneThatIsRetryingAfterAConflict() throws Exception {
@@ -146,6 +167,7 @@ class UpdateTest {
         Thread first = new Thread(() -> store.update(KEY, value -> {
             if (calls.incrementAndGet() == 1) {
                 store.put(KEY, Codec.LONG.encode(10L));
+                Turns.outlastUnqueuedRetries();
                 return Codec.LONG.encode(0L);
             }
             again.countDown();

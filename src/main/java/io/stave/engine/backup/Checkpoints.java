@@ -13,21 +13,22 @@ import io.stave.engine.image.ImageSaver;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.Sealer;
+import io.stave.engine.segments.FilePin;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.StoreFiles;
-import io.stave.engine.snapshot.FilePin;
-import io.stave.engine.snapshot.Snapshots;
 import io.stave.engine.write.WriteQueue;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +46,7 @@ public final class Checkpoints {
     private final WriteQueue writeQueue;
     private final ActiveLog log;
     private final Sealer sealer;
-    private final Snapshots snapshots;
+    private final Supplier<FilePin> pin;
     private final LiveBlobs blobs;
     private final ExpiryClock clock;
     private final Runnable awaitKeydir;
@@ -65,7 +66,7 @@ public final class Checkpoints {
             WriteQueue writeQueue,
             ActiveLog log,
             Sealer sealer,
-            Snapshots snapshots,
+            Supplier<FilePin> pin,
             LiveBlobs blobs,
             ExpiryClock clock,
             Runnable awaitKeydir,
@@ -78,7 +79,7 @@ public final class Checkpoints {
         this.writeQueue = writeQueue;
         this.log = log;
         this.sealer = sealer;
-        this.snapshots = snapshots;
+        this.pin = pin;
         this.blobs = blobs;
         this.clock = clock;
         this.errorHandler = errorHandler;
@@ -150,21 +151,15 @@ public final class Checkpoints {
         try {
             writeQueue.forceThen(() -> {
                 log.roll();
-                FilePin pin = snapshots.pin();
-                if (pin != null) {
-                    taken.set(new Captured(pin, blobs.list()));
-                }
+                List<LiveBlobs.Live> live = blobs.list();
+                taken.set(new Captured(pin.get(), live));
             });
             StaveException unsealed = sealer.await();
             errorHandler.check();
             if (unsealed != null) {
                 throw unsealed;
             }
-            Captured capture = taken.get();
-            if (capture == null) {
-                throw new StoreClosedException();
-            }
-            return capture;
+            return Objects.requireNonNull(taken.get());
         } catch (Throwable e) {
             Captured capture = taken.get();
             if (capture != null) {

@@ -21,6 +21,8 @@ public final class Counters {
     public final AtomicLong mergeBytesRead = new AtomicLong();
     public final AtomicLong mergeBytesWritten = new AtomicLong();
 
+    public final TransactionCounters transactions = new TransactionCounters();
+
     /** Counts a published group. Write leader only. */
     public void committed(int records, int putRecords, int wholeBatches) {
         groupRecords.add(records);

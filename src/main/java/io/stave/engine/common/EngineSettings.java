@@ -6,7 +6,7 @@ import java.util.function.LongSupplier;
  * The settings of a store that are not public options.
  *
  * @param imageKeys the number of keys from which a store saves a keydir image
- * @param clock paces merges and writers
+ * @param clock paces merges and writers, and times the queue of transactions
  */
 public record EngineSettings(Scheduler scheduler, long imageKeys, NanoClock clock, IndexSettings index) {
 

@@ -123,6 +123,11 @@ public final class EventDispatcher implements AutoCloseable {
         JfrEvents.endOperation(jfrEvent, store, operation);
     }
 
+    /** Reports the end of a transaction or update that {@link JfrEvents#beginTransaction} has timed. */
+    public void transactionEnded(@Nullable Object jfrEvent, boolean committed, int conflicts, long queuedNanos) {
+        JfrEvents.endTransaction(jfrEvent, store, committed, conflicts, queuedNanos);
+    }
+
     /** Reports corruption, once per location. Returns its argument for the caller to throw. */
     public CorruptionException corruption(CorruptionException damage) {
         if (isFirstAtLocation(damage)) {

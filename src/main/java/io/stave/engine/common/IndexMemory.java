@@ -37,9 +37,16 @@ public final class IndexMemory {
         return limit;
     }
 
-    /** Accounts for a change in size, and returns whether the total is within the limit. */
-    public boolean add(long bytes) {
-        return used.addAndGet(bytes) <= limit;
+    /** Accounts for a change in size, unless the total would then exceed the limit. Returns whether it did. */
+    public boolean tryAdd(long bytes) {
+        long before;
+        do {
+            before = used.get();
+            if (bytes > 0 && before + bytes > limit) {
+                return false;
+            }
+        } while (!used.compareAndSet(before, before + bytes));
+        return true;
     }
 
     /** Whether new leaves may be added. The rest is left for existing ones to grow. */

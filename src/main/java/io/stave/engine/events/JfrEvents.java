@@ -96,6 +96,17 @@ public final class JfrEvents {
         }
     }
 
+    public static @Nullable Object beginTransaction() {
+        return recording() ? Recorder.beginTransaction() : null;
+    }
+
+    public static void endTransaction(
+            @Nullable Object jfrEvent, String store, boolean committed, int conflicts, long queuedNanos) {
+        if (jfrEvent != null) {
+            Recorder.endTransaction(jfrEvent, store, committed, conflicts, queuedNanos);
+        }
+    }
+
     // ---- instant events
 
     public static void corruption(String store, CorruptionException damage) {

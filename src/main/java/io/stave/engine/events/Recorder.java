@@ -137,6 +137,27 @@ final class Recorder {
         }
     }
 
+    static @Nullable Object beginTransaction() {
+        if (!TransactionEvent.PROBE.isEnabled()) {
+            return null;
+        }
+        TransactionEvent event = new TransactionEvent();
+        event.begin();
+        return event;
+    }
+
+    static void endTransaction(Object started, String store, boolean committed, int conflicts, long queuedNanos) {
+        TransactionEvent event = (TransactionEvent) started;
+        event.end();
+        if (event.shouldCommit()) {
+            event.store = store;
+            event.committed = committed;
+            event.conflicts = conflicts;
+            event.queued = queuedNanos;
+            event.commit();
+        }
+    }
+
     static void corruption(String store, CorruptionException damage) {
         if (CorruptionEvent.PROBE.isEnabled()) {
             CorruptionEvent event = new CorruptionEvent();

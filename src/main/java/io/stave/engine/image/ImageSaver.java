@@ -9,7 +9,7 @@ import io.stave.engine.common.Worker;
 import io.stave.engine.format.image.KeydirImage;
 import io.stave.engine.format.manifest.History;
 import io.stave.engine.keydir.CompactKeydir;
-import io.stave.engine.log.WriteContext;
+import io.stave.engine.log.EngineContext;
 import io.stave.engine.recovery.KeydirLoad;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -40,7 +40,7 @@ public final class ImageSaver {
     private static final long CLOSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private final WriteContext store;
+    private final EngineContext store;
     private final KeydirLoad load;
     private final TableWriter writer;
     private final LongSupplier changes;
@@ -71,7 +71,7 @@ public final class ImageSaver {
     private volatile boolean upToDate;
 
     /** {@code changes} counts the records that were written or moved since the open. */
-    public ImageSaver(WriteContext store, KeydirLoad load, TableWriter writer, LongSupplier changes) {
+    public ImageSaver(EngineContext store, KeydirLoad load, TableWriter writer, LongSupplier changes) {
         this.store = store;
         this.load = load;
         this.writer = writer;

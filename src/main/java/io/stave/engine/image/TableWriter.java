@@ -11,7 +11,7 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.keydir.TableShape;
-import io.stave.engine.log.WriteContext;
+import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.ObsoleteFiles;
 import io.stave.engine.segments.Segment;
@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TableWriter {
 
-    private final WriteContext store;
+    private final EngineContext store;
     private final StoreDirectory directory;
     private final LongSupplier published;
     private final Runnable syncLog;
@@ -55,7 +55,7 @@ public final class TableWriter {
      * @param published returns the sequence up to which all writes are in the keydir
      * @param syncLog fsyncs the log and appends a sync marker
      */
-    public TableWriter(WriteContext store, LongSupplier published, Runnable syncLog) {
+    public TableWriter(EngineContext store, LongSupplier published, Runnable syncLog) {
         this.store = store;
         this.directory = store.directory();
         this.published = published;

@@ -64,7 +64,7 @@ public final class ActiveLog implements AutoCloseable {
     /** The preallocated segment that was still unused when the log was closed. Closing thread only. */
     private @Nullable SegmentAppender unused;
 
-    public ActiveLog(WriteContext store, long segmentLength, HintProducer hints, Sealer sealer) {
+    public ActiveLog(EngineContext store, long segmentLength, HintProducer hints, Sealer sealer) {
         this.leadership = store.leadership();
         this.directory = store.directory();
         this.manifestEditor = store.manifestEditor();

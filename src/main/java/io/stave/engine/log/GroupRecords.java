@@ -392,6 +392,11 @@ public final class GroupRecords {
         return copy;
     }
 
+    /** Returns a record without its value. The key is a copy. */
+    public KeyChange change(int i) {
+        return new KeyChange(copyKey(i), isTombstone(i), expiry(i), sequence(i));
+    }
+
     /** Whether record {@code i} has this key, and not just its fingerprint. */
     @SuppressWarnings("ByteBufferBackingArray") // allocated here
     public boolean hasKey(int i, KeyBytes wanted) {

@@ -63,7 +63,7 @@ public final class HintProducer {
     /** The collected entries of the active segment. Write leader only. */
     private HintBuffer current;
 
-    public HintProducer(WriteContext store) {
+    public HintProducer(EngineContext store) {
         this.directory = store.directory();
         this.segments = store.segments();
         this.builder = store.hints();

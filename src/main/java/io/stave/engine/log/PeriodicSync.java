@@ -65,7 +65,7 @@ public final class PeriodicSync {
     int checks;
 
     /** Creates the syncer. {@code appendSyncMarker} makes the write leader append a marker. */
-    public PeriodicSync(ActiveLog log, Runnable appendSyncMarker, ChangeSignal changeSignal, WriteContext store) {
+    public PeriodicSync(ActiveLog log, Runnable appendSyncMarker, ChangeSignal changeSignal, EngineContext store) {
 
         this.log = log;
         this.appendSyncMarker = appendSyncMarker;

@@ -36,7 +36,7 @@ public final class Sealer {
     private @Nullable StaveException failure;
 
     /** Creates a sealer that runs {@code afterSeal} after each segment. */
-    public Sealer(WriteContext store, HintProducer hints, Runnable afterSeal) {
+    public Sealer(EngineContext store, HintProducer hints, Runnable afterSeal) {
         this.obsoleteFiles = new ObsoleteFiles(store.directory());
         this.manifestEditor = store.manifestEditor();
         this.segments = store.segments();

@@ -39,7 +39,7 @@ final class SegmentPreallocator {
 
     private boolean behind;
 
-    SegmentPreallocator(WriteContext store) {
+    SegmentPreallocator(EngineContext store) {
         this.directory = store.directory();
         this.logger = new StoreLog(directory.path());
         this.manifestEditor = store.manifestEditor();

@@ -14,7 +14,7 @@ import io.stave.engine.common.Worker;
 import io.stave.engine.disk.DiskSpace.MergeRoom;
 import io.stave.engine.disk.MergeController;
 import io.stave.engine.disk.MergeController.Priority;
-import io.stave.engine.log.WriteContext;
+import io.stave.engine.log.EngineContext;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -56,7 +56,7 @@ public final class BackgroundMerge {
 
     private static final String UNREADABLE = "it could not be read recently";
 
-    private final WriteContext store;
+    private final EngineContext store;
     private final Merger merger;
     private final MergeInputs inputs;
     private final MergeController controller;
@@ -122,7 +122,7 @@ public final class BackgroundMerge {
      * @param sweeper run before planning; returns the delay in nanoseconds until its next run
      */
     public BackgroundMerge(
-            WriteContext store,
+            EngineContext store,
             Options options,
             Merger merger,
             MergeInputs inputs,

@@ -9,8 +9,8 @@ import io.stave.engine.image.ImageSaver;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
+import io.stave.engine.log.EngineContext;
 import io.stave.engine.log.Sealer;
-import io.stave.engine.log.WriteContext;
 import io.stave.engine.segments.ObsoleteFiles;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
@@ -46,7 +46,7 @@ public final class CatchUp {
     /** A process counts as long-lived this long after its first merge pass. */
     private static final long LONG_LIVED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private final WriteContext store;
+    private final EngineContext store;
     private final StoreDirectory directory;
     private final Runnable awaitKeydir;
     private final BackgroundMerge merges;
@@ -67,7 +67,7 @@ public final class CatchUp {
         static final int LENGTH = Long.BYTES + 1;
     }
 
-    public CatchUp(WriteContext store, Runnable awaitKeydir, BackgroundMerge merges, Sealer sealer, ImageSaver image) {
+    public CatchUp(EngineContext store, Runnable awaitKeydir, BackgroundMerge merges, Sealer sealer, ImageSaver image) {
         this.store = store;
         this.directory = store.directory();
         this.awaitKeydir = awaitKeydir;

@@ -9,7 +9,7 @@ import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.io.NoSpaceException;
-import io.stave.engine.log.WriteContext;
+import io.stave.engine.log.EngineContext;
 import io.stave.engine.merge.RoundEncoding.Growth;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
@@ -46,7 +46,7 @@ public final class CompressionPolicy {
     private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Options options;
-    private final WriteContext store;
+    private final EngineContext store;
     private final SegmentDictionaries dictionaries;
     private final LiveSegments segments;
     private final DictionaryChooser chooser = new DictionaryChooser();
@@ -54,7 +54,7 @@ public final class CompressionPolicy {
     /** Segments that a round could not combine with others, because each needs its own dictionary. */
     private final Set<Segment> standalone = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
-    public CompressionPolicy(Options options, WriteContext store) {
+    public CompressionPolicy(Options options, EngineContext store) {
         this.options = options;
         this.store = store;
         this.segments = store.segments();

@@ -6,7 +6,7 @@ import io.stave.engine.format.segment.CompressedRecords;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.log.WriteContext;
+import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.Segment;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -78,7 +78,7 @@ final class DictionaryChooser {
      * @param candidates the dictionaries that it may get, in order of preference; at least one
      */
     void assign(
-            WriteContext store,
+            EngineContext store,
             List<Segment> batch,
             @Nullable Dictionary own,
             List<Dictionary> candidates,
@@ -134,7 +134,7 @@ final class DictionaryChooser {
         private final Map<Dictionary, Double> ratios = new HashMap<>();
         private final List<Dictionary> trained = new ArrayList<>();
 
-        Estimator(WriteContext store, ValueSampler.Sample sample, RoundEncoding round) {
+        Estimator(EngineContext store, ValueSampler.Sample sample, RoundEncoding round) {
             this.directory = store.directory();
             this.round = round;
             this.outputLength = store.sizing().now();

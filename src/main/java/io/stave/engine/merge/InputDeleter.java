@@ -3,11 +3,11 @@ package io.stave.engine.merge;
 import io.stave.engine.common.NanoClock;
 import io.stave.engine.common.Worker;
 import io.stave.engine.format.hint.HintFile;
-import io.stave.engine.log.WriteContext;
+import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.ObsoleteFiles;
+import io.stave.engine.segments.PinnedFiles;
 import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.Segment;
-import io.stave.engine.snapshot.Snapshots;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -28,9 +28,9 @@ public final class InputDeleter {
 
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final WriteContext store;
+    private final EngineContext store;
     private final Reclaimer reclaimer;
-    private final Snapshots snapshots;
+    private final PinnedFiles pinnedFiles;
     private final ObsoleteFiles obsoleteFiles;
     private final NanoClock clock;
     private final Worker worker;
@@ -44,10 +44,10 @@ public final class InputDeleter {
     /** Worker only. */
     private long pauseUntil;
 
-    public InputDeleter(WriteContext store, Reclaimer reclaimer, Snapshots snapshots) {
+    public InputDeleter(EngineContext store, Reclaimer reclaimer, PinnedFiles pinnedFiles) {
         this.store = store;
         this.reclaimer = reclaimer;
-        this.snapshots = snapshots;
+        this.pinnedFiles = pinnedFiles;
         this.obsoleteFiles = new ObsoleteFiles(store.directory());
         this.clock = store.settings().clock();
         this.pauseUntil = clock.nanos();
@@ -69,7 +69,7 @@ public final class InputDeleter {
     private void unlink(Segment input, boolean paced) {
         store.segments().remove(input);
         input.mapping().release();
-        snapshots.release(input, paced ? () -> enqueue(input) : () -> deleteCounted(input));
+        pinnedFiles.deleteSegment(input, paced ? () -> enqueue(input) : () -> deleteCounted(input));
     }
 
     private void enqueue(Segment input) {

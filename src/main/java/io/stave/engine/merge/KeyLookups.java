@@ -7,7 +7,7 @@ import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
-import io.stave.engine.log.WriteContext;
+import io.stave.engine.log.EngineContext;
 import io.stave.engine.read.ReadPath;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +31,7 @@ final class KeyLookups {
     @SuppressWarnings("UnusedVariable")
     private long prefetched; // keeps the loads from being optimized away
 
-    KeyLookups(WriteContext store, Visitor visitor) {
+    KeyLookups(EngineContext store, Visitor visitor) {
         this.hash = store.hash();
         this.reads = store.reads();
         this.visitor = visitor;

@@ -4,7 +4,7 @@ import io.stave.StoreFullException;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.DiskSpace.MergeRoom;
 import io.stave.engine.disk.HardLinks;
-import io.stave.engine.log.WriteContext;
+import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.util.List;
@@ -30,11 +30,11 @@ final class LinkedInputs {
     /** Copies leave room for this many segments, which is one more than when space counts as low. */
     private static final int SPARE_SEGMENTS = 3;
 
-    private final WriteContext store;
+    private final EngineContext store;
     private final DiskSpace space;
     private final CompressionPolicy compression;
 
-    LinkedInputs(WriteContext store, CompressionPolicy compression) {
+    LinkedInputs(EngineContext store, CompressionPolicy compression) {
         this.store = store;
         this.space = store.space();
         this.compression = compression;

@@ -7,7 +7,7 @@ import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.DiskSpace.MergeRoom;
 import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.disk.SegmentSizing;
-import io.stave.engine.log.WriteContext;
+import io.stave.engine.log.EngineContext;
 import io.stave.engine.merge.MergePicker.Candidate;
 import io.stave.engine.merge.MergePicker.Tombstones;
 import io.stave.engine.segments.ChangeRetention;
@@ -36,7 +36,7 @@ public final class MergeInputs {
     private final CompressionPolicy compression;
     private final LinkedInputs linked;
 
-    public MergeInputs(WriteContext store, InputDeleter deleter, CompressionPolicy compression) {
+    public MergeInputs(EngineContext store, InputDeleter deleter, CompressionPolicy compression) {
         this.segments = store.segments();
         this.sizing = store.sizing();
         this.space = store.space();

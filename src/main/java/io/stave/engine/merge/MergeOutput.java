@@ -7,7 +7,7 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.io.WritableFile;
-import io.stave.engine.log.WriteContext;
+import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.SegmentTally;
 import io.stave.engine.segments.SegmentWriter;
 import java.io.Closeable;
@@ -51,7 +51,7 @@ final class MergeOutput implements Closeable {
             long maxLength,
             @Nullable Dictionary dictionary)
             throws IOException {
-        WriteContext store = context.store();
+        EngineContext store = context.store();
         this.context = context;
         this.progress = progress;
         this.batch = batch;

@@ -22,8 +22,8 @@ import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.SyncInterval;
 import io.stave.engine.log.ActiveLog;
+import io.stave.engine.log.EngineContext;
 import io.stave.engine.log.Sealer;
-import io.stave.engine.log.WriteContext;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.Segment;
@@ -60,7 +60,7 @@ public final class Merger {
     private static final String NO_SPACE_ADVICE =
             " Completed rounds are kept, and no data is lost. Free disk space or delete keys, then merge again.";
 
-    private final WriteContext store;
+    private final EngineContext store;
     private final StoreDirectory directory;
     private final ManifestEditor manifestEditor;
     private final LiveSegments segments;
@@ -81,7 +81,7 @@ public final class Merger {
     private volatile boolean closed;
 
     public Merger(
-            WriteContext store,
+            EngineContext store,
             KeydirUpdater keydirUpdater,
             Runnable awaitKeydir,
             WriteQueue writeQueue,

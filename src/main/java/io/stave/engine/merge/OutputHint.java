@@ -9,7 +9,7 @@ import io.stave.engine.format.hint.HintWriter;
 import io.stave.engine.format.hint.RunWriter;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.ForceFailedException;
-import io.stave.engine.log.WriteContext;
+import io.stave.engine.log.EngineContext;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OutputHint implements Closeable {
 
-    private final WriteContext store;
+    private final EngineContext store;
     private final MergeProgress progress;
     private final long id;
     private final boolean origin;
@@ -46,7 +46,7 @@ final class OutputHint implements Closeable {
     private boolean failed;
 
     /** {@code origin} is whether the output may get dead puts, as the samples of its dictionary. */
-    OutputHint(WriteContext store, MergeProgress progress, long id, boolean origin) {
+    OutputHint(EngineContext store, MergeProgress progress, long id, boolean origin) {
         this.store = store;
         this.progress = progress;
         this.id = id;

@@ -4,7 +4,7 @@ import io.stave.engine.common.SharedHeap;
 import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.io.ReadableFile;
-import io.stave.engine.log.WriteContext;
+import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.util.List;
@@ -46,7 +46,7 @@ final class RoundHeap implements AutoCloseable {
      *
      * @param urgent whether a caller or a writer is waiting for the round. It throws if the round is cancelled
      */
-    static RoundHeap acquire(WriteContext store, List<Segment> inputs, boolean compress, BooleanSupplier urgent) {
+    static RoundHeap acquire(EngineContext store, List<Segment> inputs, boolean compress, BooleanSupplier urgent) {
         long entries = 0;
         for (int i = 0; i < inputs.size() && entries < MergeJob.MAX_BATCH_BYTES; i++) {
             entries += maxEntryBytes(store, inputs.get(i));
@@ -56,7 +56,7 @@ final class RoundHeap implements AutoCloseable {
     }
 
     /** An entry is about as long as its record without the value. */
-    private static long maxEntryBytes(WriteContext store, Segment input) {
+    private static long maxEntryBytes(EngineContext store, Segment input) {
         long records = MergeSpace.maxBytesToCopy(input);
         if (records < BUFFER_BYTES) {
             return records; // not worth a system call

@@ -180,7 +180,7 @@ final class SurvivorSelector {
             absent = entry.hasExpiry() && entry.expiry() <= context.now();
             live = !absent;
             if (absent) { // as in a sweep, so that nothing points into the input once it is deleted
-                context.keydirUpdater().expire(high, low, key, current);
+                context.keydirUpdater().expire(high, low, key, current, entry.sequence());
             }
         }
         liveBytes += live ? entry.length() : 0;

@@ -9,7 +9,7 @@ import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
-import io.stave.engine.log.WriteContext;
+import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.write.KeydirUpdater;
 import java.io.IOException;
@@ -48,7 +48,7 @@ public final class Sweeper {
     /** The minimum length of that pause. */
     private static final long UNSEALED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final WriteContext store;
+    private final EngineContext store;
     private final KeydirUpdater keydirUpdater;
     private final LongSupplier nanos;
 
@@ -59,7 +59,7 @@ public final class Sweeper {
     private long unsealedSwept;
     private long unsealedPause;
 
-    public Sweeper(WriteContext store, KeydirUpdater keydirUpdater, LongSupplier nanos) {
+    public Sweeper(EngineContext store, KeydirUpdater keydirUpdater, LongSupplier nanos) {
         this.store = store;
         this.keydirUpdater = keydirUpdater;
         this.nanos = nanos;
@@ -207,7 +207,12 @@ public final class Sweeper {
             if (current != null
                     && current.segment == segment.handle()
                     && current.offset == entries.entry(index).offset()) {
-                keydirUpdater.expire(entries.high(index), entries.low(index), key, current);
+                keydirUpdater.expire(
+                        entries.high(index),
+                        entries.low(index),
+                        key,
+                        current,
+                        entries.entry(index).sequence());
             }
         }
 

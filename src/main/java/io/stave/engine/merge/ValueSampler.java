@@ -13,7 +13,7 @@ import io.stave.engine.io.ReadableFile;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
-import io.stave.engine.log.WriteContext;
+import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -41,7 +41,7 @@ final class ValueSampler {
     /** Longer values gain little from a dictionary. */
     private static final int MAX_VALUE_LENGTH = 32 << 10;
 
-    private final WriteContext store;
+    private final EngineContext store;
     private final long now;
     private final SegmentWalk walk = new SegmentWalk();
     private final SplittableRandom random = new SplittableRandom(0);
@@ -79,13 +79,13 @@ final class ValueSampler {
         }
     }
 
-    private ValueSampler(WriteContext store) {
+    private ValueSampler(EngineContext store) {
         this.store = store;
         this.now = store.clock().forDropping();
     }
 
     /** Skips what is damaged or unreadable, which the merge itself finds and reports. */
-    static Sample sample(WriteContext store, List<Segment> segments) {
+    static Sample sample(EngineContext store, List<Segment> segments) {
         ValueSampler sampler = new ValueSampler(store);
         double total = segments.stream().mapToLong(Segment::length).sum();
         double live = segments.stream().mapToLong(Segment::liveBytes).sum();

@@ -6,13 +6,13 @@ import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.engine.common.Counters;
 import io.stave.engine.disk.MergeController;
-import io.stave.engine.index.RangeIndex;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.merge.Merger;
+import io.stave.engine.query.Queries;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
+import io.stave.engine.segments.PinnedFiles;
 import io.stave.engine.segments.Segment;
-import io.stave.engine.snapshot.Snapshots;
 import io.stave.engine.write.WriteQueue;
 import java.time.Instant;
 import java.util.List;
@@ -27,6 +27,7 @@ public final class StatsReport {
     private static final Stats.Merges NO_MERGES = new Stats.Merges(0, false, 0, 0);
     private static final Stats.Snapshots NO_SNAPSHOTS = new Stats.Snapshots(0, 0, 0);
     private static final Stats.RangeIndex NO_INDEX = new Stats.RangeIndex(0, 0);
+    private static final Stats.Sizes NO_SIZES = new Stats.Sizes(0, 0);
     private static final Stats.BackPressure NO_PRESSURE = new Stats.BackPressure(0, 0);
 
     private final long opened = System.nanoTime();
@@ -46,16 +47,16 @@ public final class StatsReport {
             KeyDirectory keydir,
             LiveSegments segments,
             LiveBlobs blobs,
+            PinnedFiles pinned,
             WriteQueue writeQueue,
             Merger merger,
-            Snapshots snapshots,
-            RangeIndex index,
+            Queries queries,
             MergeController controller) {
         return of(
                 keydir,
                 segments,
-                snapshots.pinnedBytes() + merger.undeletedBytes(),
-                blobs.stats(snapshots.pinnedBlobBytes()),
+                pinned.segmentBytes(segment -> true) + merger.undeletedBytes(),
+                blobs.stats(pinned.blobBytes()),
                 writeQueue.lastSequence(),
                 writeQueue.asyncBytes(),
                 new Stats.Commits(
@@ -67,15 +68,27 @@ public final class StatsReport {
                         merger.running(),
                         counters.mergeBytesRead.get(),
                         counters.mergeBytesWritten.get()),
-                snapshots.stats(),
-                new Stats.RangeIndex(index.bytes(), index.limit()),
+                queries.snapshots().stats(),
+                queries.indexStats(),
+                queries.sizeStats(),
                 new Stats.BackPressure(controller.lastWaitNanos(), controller.totalWaitNanos()));
     }
 
     /** Returns the statistics of a read-only store. */
     public Stats of(KeyDirectory keydir, LiveSegments segments, long version) {
         return of(
-                keydir, segments, 0, NO_BLOBS, version, 0, NO_COMMITS, NO_MERGES, NO_SNAPSHOTS, NO_INDEX, NO_PRESSURE);
+                keydir,
+                segments,
+                0,
+                NO_BLOBS,
+                version,
+                0,
+                NO_COMMITS,
+                NO_MERGES,
+                NO_SNAPSHOTS,
+                NO_INDEX,
+                NO_SIZES,
+                NO_PRESSURE);
     }
 
     private Stats of(
@@ -89,6 +102,7 @@ public final class StatsReport {
             Stats.Merges merges,
             Stats.Snapshots snapshots,
             Stats.RangeIndex index,
+            Stats.Sizes sizes,
             Stats.BackPressure backPressure) {
         List<SegmentStats> list = segments.list().stream().map(Segment::stats).toList();
         return new Stats(
@@ -112,7 +126,9 @@ public final class StatsReport {
                 backPressure,
                 list,
                 recovery.get(),
-                index);
+                index,
+                sizes,
+                counters.transactions.stats());
     }
 
     private Stats.Space space(LiveSegments segments, List<SegmentStats> list, long pinnedBySnapshots) {

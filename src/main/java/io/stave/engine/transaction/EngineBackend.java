@@ -6,7 +6,7 @@ import io.stave.WriteOptions;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.keydir.Fingerprint;
-import io.stave.engine.range.StoreRange;
+import io.stave.engine.query.range.StoreRange;
 import io.stave.engine.read.VersionedValue;
 import io.stave.engine.write.ReadSet;
 import io.stave.engine.write.Write;

@@ -5,8 +5,15 @@ import io.stave.StaveException;
 import io.stave.Transaction;
 import io.stave.TransactionConflictException;
 import io.stave.WriteOptions;
+import io.stave.engine.common.NanoClock;
+import io.stave.engine.common.TransactionCounters;
+import io.stave.engine.events.JfrEvents;
 import io.stave.engine.lock.Interrupts;
+import io.stave.engine.lock.StackGuard;
 import io.stave.engine.write.DirectWriteGuard;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -31,7 +38,7 @@ public final class RetryLoop {
     private static final long MAX_PAUSE_NANOS = 1_000_000;
 
     /** Applications' implementations of {@link Stave} have no place for a queue of their own. */
-    private static final TurnQueue FOREIGN_TURNS = new TurnQueue();
+    private static final TurnQueue FOREIGN_TURNS = new TurnQueue(NanoClock.SYSTEM, new TransactionCounters());
 
     /** The innermost call that the thread is running. */
     private static final ThreadLocal<@Nullable RetryLoop> CURRENT = new ThreadLocal<>();
@@ -46,14 +53,17 @@ public final class RetryLoop {
     private final WriteOptions options;
     private final TurnQueue.Turn turn;
     private final Runnable releaseTurn;
+    private final TransactionCounters counters;
+    private int conflicts;
 
     private RetryLoop(Stave store, boolean isUpdate, WriteOptions options) {
         this.store = store;
         this.context = store instanceof TransactionContext.Source engine ? engine.transactions() : null;
         this.isUpdate = isUpdate;
         this.options = options;
-        this.turn =
-                (context == null ? FOREIGN_TURNS : context.turns()).newTurn(store, outer == null ? null : outer.turn);
+        TurnQueue turns = context == null ? FOREIGN_TURNS : context.turns();
+        this.turn = turns.newTurn(store, outer == null ? null : outer.turn);
+        this.counters = turns.counters();
         this.releaseTurn = turn::close;
     }
 
@@ -83,11 +93,20 @@ public final class RetryLoop {
     }
 
     private <R extends @Nullable Object> R run(Function<TransactionAttempt, R> function) {
+        StackGuard.ensureRoom();
+        Object jfrEvent = JfrEvents.beginTransaction();
+        boolean committed = false;
         CURRENT.set(this);
         try (turn) {
-            return retry(function);
+            R result = retry(function);
+            committed = true;
+            counters.commits.increment();
+            return result;
         } finally {
             CURRENT.set(outer);
+            if (context != null) {
+                context.events().transactionEnded(jfrEvent, committed, conflicts, turn.queuedNanos());
+            }
         }
     }
 
@@ -97,7 +116,7 @@ public final class RetryLoop {
                 isUpdate
                         ? "Return the new value from the function instead."
                         : "Write through Transaction.on or Transaction.put instead.");
-        for (int attempts = 1; ; attempts++) {
+        while (true) {
             TransactionAttempt attempt = new TransactionAttempt(
                     context == null ? new ApiBackend(store) : new EngineBackend(context, isUpdate));
             Throwable failure = null;
@@ -106,7 +125,7 @@ public final class RetryLoop {
                 try {
                     R result = guard.run(() -> attempt.run(function), attempt::versionRead);
                     returned = true;
-                    turn.beforeCommit(attempt, attempts - 1);
+                    turn.beforeCommit(attempt, conflicts);
                     if (attempt.commit(options, releaseTurn)) {
                         return result;
                     }
@@ -117,17 +136,22 @@ public final class RetryLoop {
                     failure = e;
                 }
             }
-            if (attempts == Transaction.MAX_ATTEMPTS && !isUpdate) {
+            counters.conflicts.increment();
+            if (++conflicts == Transaction.MAX_ATTEMPTS && !isUpdate) {
                 turn.close();
                 throw new TransactionConflictException(failure != null && attempt.awaitPending() ? failure : null);
             }
-            turn.afterConflict(attempt, attempts);
-            backOff(attempts);
+            turn.afterConflict(attempt, conflicts);
+            backOff(conflicts);
         }
     }
 
     /** Returns false if the function may have failed only because of what it read, so that it must run again. */
     private boolean isGenuine(Throwable failure, TransactionAttempt attempt) {
+        if (isInterruption(failure)) {
+            awaitBeforeCancelling(failure, attempt);
+            return true;
+        }
         try {
             if (failure instanceof Exception || failure instanceof AssertionError) {
                 return attempt.validate(releaseTurn);
@@ -143,6 +167,27 @@ public final class RetryLoop {
         }
     }
 
+    /** The exception has cleared the flag, so a retry would lose the interrupt. */
+    private static boolean isInterruption(Throwable failure) {
+        Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+        for (Throwable cause = failure; cause != null && seen.add(cause); cause = cause.getCause()) {
+            if (cause instanceof InterruptedException) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** The interrupt must reach the caller even if the writes that the attempt has read fail. */
+    private void awaitBeforeCancelling(Throwable failure, TransactionAttempt attempt) {
+        turn.close();
+        try {
+            boolean unused = attempt.awaitPending();
+        } catch (StaveException e) {
+            failure.addSuppressed(e);
+        }
+    }
+
     /** Pauses now and then, so that a burst of plain writes does not use up all attempts. */
     private static void backOff(int conflicts) {
         if (conflicts % ATTEMPTS_PER_PAUSE == 0) {
@@ -153,7 +198,7 @@ public final class RetryLoop {
     /** An update as the function of a transaction. */
     private static final class Update implements Function<TransactionAttempt, byte @Nullable []> {
 
-        /** Ends the retries of a function that writes its key through another thread, where no guard can see it. */
+        /** Ends the retries of a function that plain writes always overtake, perhaps because it causes them. */
         private static final int MAX_CONSECUTIVE_CONFLICTS = 1000;
 
         private final byte[] key;
@@ -176,8 +221,10 @@ public final class RetryLoop {
             overtaken = retry && attempt.hasChanged(key) ? overtaken + 1 : 0;
             retry = true;
             if (overtaken == MAX_CONSECUTIVE_CONFLICTS) {
-                throw new IllegalStateException("the key was written while the function ran, " + overtaken
-                        + " times in a row: a function that updates a key must not write it itself");
+                throw new IllegalStateException(
+                        "Update not applied: another thread wrote the key while the function ran, " + overtaken
+                                + " times in a row. Plain writes do not queue, so make the function faster, or use update for"
+                                + " the competing writes too. If the function waits for such a write, remove that.");
             }
             if (value != null || next != null) {
                 attempt.buffer(key, next, options);

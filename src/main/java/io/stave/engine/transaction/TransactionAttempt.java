@@ -41,6 +41,9 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
     /** Whether a key has changed between a read of its presence and one of its value. */
     private boolean inconsistent;
 
+    /** The size that a read or write would have given the attempt, if that was over the limit, or else 0. */
+    private long refusedBytes;
+
     private boolean ended;
 
     /** Starts an attempt on this thread. */
@@ -106,7 +109,10 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
             throw new IllegalArgumentException("durability applies to the whole transaction: pass "
                     + options.durability() + " to Stave.transaction instead");
         }
-        buffer(key, value == null ? null : value.clone(), options);
+        BufferedWrite write =
+                value == null ? BufferedWrite.DELETE : new BufferedWrite(value.clone(), expiry(key, options));
+        grow(writes.growth(key, write));
+        writes.put(key.clone(), write);
     }
 
     /** Like {@link #write}, but without its limits, and the value is retained. */
@@ -140,8 +146,7 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
         long bytes = readBytes + writes.bytes();
         try (Range.Cursor<byte[]> cursor = range(bounds).keys()) {
             for (byte[] key : cursor) {
-                BufferedWrite replaced = writes.get(key);
-                bytes += BufferedWrite.DELETE.bytes(key.length) - (replaced == null ? 0 : replaced.bytes(key.length));
+                bytes += writes.growth(key, BufferedWrite.DELETE);
                 if (bytes > Stave.MAX_BATCH_BYTES) {
                     throw new IllegalArgumentException("deleting the range would exceed the limit of "
                             + Stave.MAX_BATCH_BYTES + " bytes per transaction, after " + keys.size() + " keys: delete"
@@ -167,13 +172,22 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
         }
     }
 
-    /** Throws if the attempt is too large to commit. */
+    /** Throws if the attempt cannot grow by this many bytes. It then never commits, since it would be incomplete. */
+    private void grow(long more) {
+        long bytes = readBytes + writes.bytes() + more;
+        if (bytes > Stave.MAX_BATCH_BYTES && refusedBytes == 0) {
+            refusedBytes = bytes;
+        }
+        checkSize();
+    }
+
+    /** Throws if a read or write has exceeded the limit, even if the function caught that. */
     void checkSize() {
-        long bytes = readBytes + writes.bytes();
-        if (bytes > Stave.MAX_BATCH_BYTES) {
+        if (refusedBytes != 0) {
             throw new IllegalArgumentException("the writes of the transaction and the keys that it has read take "
-                    + bytes + " bytes, which exceeds the limit of " + Stave.MAX_BATCH_BYTES
-                    + ". Split it into several, or use a snapshot for the reads");
+                    + refusedBytes + " bytes, which exceeds the limit of " + Stave.MAX_BATCH_BYTES
+                    + ", so nothing is written. Split it into several, or use a snapshot for the reads"
+                    + (cursors.isEmpty() ? "" : ". Note that a cursor also returns the keys that are put ahead of it"));
         }
     }
 
@@ -298,6 +312,9 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
         VersionedValue known = reads.get(ByteBuffer.wrap(key));
         if (known != null && (!withValue || !known.isPresent() || known.bytes() != null)) {
             return known;
+        }
+        if (known == null) {
+            grow(RecordFormat.length(key.length, 0, false));
         }
         byte[] copy = key.clone();
         VersionedValue value = known == null ? backend.read(copy, withValue) : backend.reread(copy, true);

@@ -3,7 +3,7 @@ package io.stave.engine.transaction;
 import io.stave.Stave;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
-import io.stave.engine.range.StoreRange;
+import io.stave.engine.query.range.StoreRange;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.write.WriteQueue;
 import io.stave.engine.write.WriteRequest;

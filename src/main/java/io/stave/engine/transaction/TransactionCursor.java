@@ -1,10 +1,9 @@
 package io.stave.engine.transaction;
 
 import io.stave.Range;
-import io.stave.Stave;
+import io.stave.engine.log.KeyChange;
 import io.stave.engine.spi.ExpiryCursor;
 import io.stave.engine.transaction.TransactionRange.Elements;
-import io.stave.engine.write.PendingKey;
 import io.stave.engine.write.PendingKeys;
 import io.stave.engine.write.RangeWatch;
 import io.stave.engine.write.ReadSet;
@@ -105,7 +104,7 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
         /** What remains after the last key reached. */
         private Bounds rest = range.bounds();
 
-        private @Nullable PendingKey nextPending;
+        private @Nullable KeyChange nextPending;
 
         /** The element that {@link #published} returned last, unless it has been reached. */
         private @Nullable T nextPublished;
@@ -134,12 +133,8 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
             if (unread != null) {
                 return readPending(unread);
             }
-            if (own.bytes() > Stave.MAX_BATCH_BYTES) { // ends a loop that keeps putting keys ahead of its cursor
-                throw new IllegalArgumentException("the writes of the transaction exceed " + Stave.MAX_BATCH_BYTES
-                        + " bytes; note that a cursor also returns the keys that are put ahead of it");
-            }
             T stored = peekPublished();
-            PendingKey write = nextPending;
+            KeyChange write = nextPending;
             byte[] storedKey = stored == null ? null : elements.key(stored);
             byte[] key = first(own.firstPut(rest), first(write == null ? null : write.key(), storedKey));
             if (key == null) {
@@ -172,7 +167,7 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
             return one == null || (other != null && rest.order(one, other) > 0) ? other : one;
         }
 
-        private @Nullable T reachPending(PendingKey write) {
+        private @Nullable T reachPending(KeyChange write) {
             reads.dependOn(write.sequence()); // even a delete, since the key is back if it fails
             if (write.tombstone()) {
                 return null;

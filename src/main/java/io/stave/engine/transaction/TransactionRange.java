@@ -2,7 +2,7 @@ package io.stave.engine.transaction;
 
 import io.stave.Entry;
 import io.stave.Range;
-import io.stave.engine.range.StoreRange;
+import io.stave.engine.query.range.StoreRange;
 import io.stave.internal.Bounds;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;

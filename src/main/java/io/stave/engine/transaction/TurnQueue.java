@@ -1,10 +1,8 @@
 package io.stave.engine.transaction;
 
+import io.stave.engine.common.NanoClock;
+import io.stave.engine.common.TransactionCounters;
 import io.stave.engine.lock.Interrupts;
-import java.util.Comparator;
-import java.util.NavigableSet;
-import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * rests on the conditions of the commit. Without conflicts it stays empty, and plain writes never enter it.
  *
  * <p>Locks on keys would not do, because the key that invalidates a range need not exist yet. Instead, a call that has
- * to retry draws a ticket and claims its {@link Footprint}, until its commit is admitted to the log. Then:
+ * to retry draws a ticket and makes a {@link Claim} on its {@link Footprint}, until its commit is admitted to the log.
+ * Then:
  *
  * <ul>
  *   <li>It waits for conflicting claims with older tickets. Waits never point to younger ones, so they form no cycle. A
@@ -25,53 +24,55 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>So nothing in the queue invalidates the oldest call once its claim covers what it reads.
  *
- * <p><b>Slow holders.</b> A waiter removes a claim whose holder takes longer than a whole turn for one attempt, because
- * that function may itself be waiting for the waiter. The claim is never restored, so it delays other calls only once.
- * A holder that keeps losing to plain writes goes to the end of the queue instead, where it cannot be overtaken.
+ * <p><b>Slow holders.</b> A waiter revokes a claim whose holder keeps it waiting for a whole turn in one attempt,
+ * because that function may itself be waiting for the waiter. The claim is never restored, so it delays other calls
+ * only once. The functions behind it may be about to block in the same way. So every call that waits for it, directly
+ * or not, makes one attempt outside the queue, and returns only if that attempt ends in a conflict. A holder that keeps
+ * losing to plain writes goes to the end of the queue instead, where it cannot be overtaken.
+ *
+ * <p>DESIGN.md gives the measurements behind the thresholds.
  */
 public final class TurnQueue {
 
     /** The five seconds that a function may take, and time for its commit. */
-    private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(6);
+    static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(6);
+
+    /** A turn is counted in sleeps of this length, so a pause of the process takes at most one of them from it. */
+    static final long SLEEP_NANOS = TURN_NANOS / 12;
 
     /** A holder that has had its turn for longer than this goes to the end of the queue after a conflict. */
-    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+    static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
      * After this many conflicts, whole ranges are claimed and not only the parts that were read. Claiming them at once
      * would make the producers of a queue wait for its consumers; never claiming them would let a reader chase a moving
      * head forever.
      */
-    private static final int CONFLICTS_UNTIL_WHOLE_RANGES = 4;
+    static final int CONFLICTS_UNTIL_WHOLE_RANGES = 4;
 
     // Each sleeper in the queue makes the next call sleep too, which costs more than a short function does. So a call
     // retries without a ticket at first, and a waiter spins at the start of the holder's attempt.
-    private static final long UNQUEUED_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
-    private static final long SPIN_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
+    static final long UNQUEUED_NANOS = Long.getLong("UNQUEUED", 200_000);
+    static final long SPIN_NANOS = Long.getLong("SPIN", 50_000);
 
     /** An attempt that takes this long is too expensive to repeat that often, and claims whole ranges at once. */
-    private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    static final long SLOW_NANOS = Long.getLong("SLOW", 20_000_000);
 
     private static final long NO_TICKET = Long.MAX_VALUE;
     private static final AtomicLong TICKETS = new AtomicLong();
 
-    /** Oldest first. Of those with the same ticket, the innermost call is first. */
-    private final NavigableSet<Claim> claims = new ConcurrentSkipListSet<>(
-            Comparator.<Claim>comparingLong(claim -> claim.ticket).thenComparingLong(claim -> -claim.serial));
-
-    private final long turnNanos;
-    private final long retryNanos;
-    private final long unqueuedNanos;
+    private final Claims claims = new Claims();
+    private final NanoClock clock;
+    private final TransactionCounters counters;
     private volatile boolean closed;
 
-    public TurnQueue() {
-        this(TURN_NANOS, RETRY_NANOS, UNQUEUED_NANOS);
+    public TurnQueue(NanoClock clock, TransactionCounters counters) {
+        this.clock = clock;
+        this.counters = counters;
     }
 
-    TurnQueue(long turnNanos, long retryNanos, long unqueuedNanos) {
-        this.unqueuedNanos = unqueuedNanos;
-        this.turnNanos = turnNanos;
-        this.retryNanos = retryNanos;
+    TransactionCounters counters() {
+        return counters;
     }
 
     /**
@@ -87,16 +88,29 @@ public final class TurnQueue {
     /** Ends all waits, now and later. The store is closed, so the calls fail when they go on. */
     public void close() {
         closed = true;
-        claims.forEach(Claim::release);
+        claims.forEach(claim -> end(claim, Claim.State.RELEASED));
+    }
+
+    /** Returns false if the claim had already ended. */
+    private boolean end(Claim claim, Claim.State state) {
+        try {
+            return claim.end(state);
+        } finally {
+            claims.remove(claim);
+        }
     }
 
     /** One call's place in the queue, across all its attempts. Used only by the thread of that call. */
     final class Turn implements AutoCloseable {
+
         private final Object store;
         private final long outerTicket;
-        private final long began = System.nanoTime();
+        private final long began = clock.nanos();
         private long attemptBegan = began;
-        private Footprint footprint = Footprint.NONE;
+
+        /** The ticket that the call has drawn. It outlasts the claim during an attempt outside the queue. */
+        private long ticket = NO_TICKET;
+
         private @Nullable Claim claim;
 
         /** When the claim's first attempt began. */
@@ -105,18 +119,28 @@ public final class TurnQueue {
         private boolean requeued;
         private boolean forfeited;
 
+        /** Whether the current attempt ignores the queue, because a claim ahead of it was revoked. */
+        private boolean outside;
+
+        private long queuedNanos;
+
         private Turn(Object store, long outerTicket) {
             this.store = store;
             this.outerTicket = outerTicket;
         }
 
         private long ticket() {
-            return claim == null ? outerTicket : claim.ticket;
+            return Math.min(ticket, outerTicket);
+        }
+
+        /** The total time that this call has waited for others. */
+        long queuedNanos() {
+            return queuedNanos;
         }
 
         /** Waits for the calls that go first, if the attempt's writes would invalidate one of them. */
         void beforeCommit(TransactionAttempt attempt, int conflicts) {
-            if (claim != null && claim.expired) {
+            if (claim != null && claim.state() == Claim.State.REVOKED) {
                 close();
             }
             if (mustWait(attempt)) {
@@ -125,29 +149,16 @@ public final class TurnQueue {
         }
 
         boolean mustWait(TransactionAttempt attempt) {
-            if (claims.isEmpty() || attempt.keysWritten().isEmpty()) {
-                return false;
-            }
-            long ticket = ticket();
-            for (Claim other : claims) {
-                if (other.ticket >= ticket) {
-                    break;
-                }
-                if ((claim != null || other.running || other.requeued)
-                        && other.isOn(store)
-                        && other.footprint.readsAny(attempt.keysWritten())) {
-                    return true;
-                }
-            }
-            return false;
+            return !outside && claims.anyInvalidatedBy(store, attempt.keysWritten(), ticket(), claim != null);
         }
 
         /** Claims what a failed attempt has read and written, and waits until the next one may start. */
         void afterConflict(TransactionAttempt attempt, int conflicts) {
-            if (claim == null && System.nanoTime() - began < unqueuedNanos) {
+            outside = false;
+            if (claim == null && clock.nanos() - began < UNQUEUED_NANOS) {
                 return;
             }
-            if (claim != null && System.nanoTime() - heldSince >= retryNanos) {
+            if (claim != null && clock.nanos() - heldSince >= RETRY_NANOS) {
                 close();
                 requeued = true;
             }
@@ -155,98 +166,82 @@ public final class TurnQueue {
         }
 
         private void await(TransactionAttempt attempt, int conflicts) {
-            boolean slow = System.nanoTime() - attemptBegan >= SLOW_NANOS;
-            footprint = footprint.with(attempt, conflicts >= (slow ? 1 : CONFLICTS_UNTIL_WHOLE_RANGES));
+            boolean slow = clock.nanos() - attemptBegan >= SLOW_NANOS;
+            Footprint footprint = Footprint.of(attempt, conflicts >= (slow ? 1 : CONFLICTS_UNTIL_WHOLE_RANGES));
             boolean first = claim == null;
-            Claim own = claim == null ? new Claim(store, outerTicket, requeued) : claim;
-            own.footprint = footprint;
+            Claim own = claim == null ? newClaim() : claim;
             claim = own;
-            if (first && !forfeited) {
-                claims.add(own);
+            own.footprint = footprint;
+            if (!forfeited) {
+                claims.put(own);
             }
-            for (Claim other = predecessor(own); other != null && !closed; other = predecessor(own)) {
+            for (Claim other = claims.predecessor(own); other != null && !closed; other = claims.predecessor(own)) {
                 own.running = false;
-                other.awaitRelease();
+                if (!awaitEnd(other)) {
+                    leaveQueue(own);
+                    break;
+                }
             }
-            own.runningSince = System.nanoTime();
+            attemptBegan = clock.nanos();
+            heldSince = first ? attemptBegan : heldSince;
+            own.runningSince = attemptBegan;
             own.running = true;
-            attemptBegan = own.runningSince;
-            heldSince = first ? own.runningSince : heldSince;
         }
 
-        /** The youngest of the older claims that conflict, so that each release wakes only one thread of a queue. */
-        private @Nullable Claim predecessor(Claim own) {
-            Claim other = claims.lower(own);
-            while (other != null && !(other.isOn(store) && footprint.conflictsWith(other.footprint))) {
-                other = claims.lower(other);
-            }
-            return other;
+        private Claim newClaim() {
+            long serial = TICKETS.incrementAndGet();
+            ticket = Math.min(ticket, serial);
+            return new Claim(store, ticket(), serial, requeued);
         }
 
-        /** Leaves the queue. The call can enter it again. */
-        @Override
-        public void close() {
-            if (claim != null) {
-                forfeited |= claim.expired;
-                claim.release();
-                claim = null;
-            }
-        }
-    }
-
-    /** What other threads see of a {@link Turn} while it is in the queue. */
-    private final class Claim {
-        final Object store;
-        final long serial = TICKETS.incrementAndGet();
-        final long ticket;
-        final boolean requeued;
-        final CountDownLatch released = new CountDownLatch(1);
-
-        volatile Footprint footprint = Footprint.NONE;
-        volatile boolean running;
-
-        /** When the current attempt began. Valid while the holder is running. */
-        volatile long runningSince;
-
-        /** Whether a waiter has removed this claim. */
-        volatile boolean expired;
-
-        Claim(Object store, long outerTicket, boolean requeued) {
-            this.store = store;
-            this.ticket = Math.min(serial, outerTicket);
-            this.requeued = requeued;
+        private void leaveQueue(Claim own) {
+            forfeited |= own.state() == Claim.State.REVOKED;
+            end(own, Claim.State.WITHDRAWN);
+            claim = null;
+            outside = true;
         }
 
-        @SuppressWarnings("ReferenceEquality") // an application's store may define equals
-        boolean isOn(Object other) {
-            return store == other;
-        }
-
-        /** Waits until the claim is released or has expired. Uninterruptible, and preserves the flag (I13). */
-        void awaitRelease() {
-            while (running && released.getCount() > 0 && System.nanoTime() - runningSince < SPIN_NANOS) {
+        /** Returns false if the claim, or one ahead of it, was revoked. Uninterruptible (I13). */
+        private boolean awaitEnd(Claim other) {
+            long start = clock.nanos();
+            while (other.isHeld() && other.running && clock.nanos() - other.runningSince < SPIN_NANOS) {
                 Thread.onSpinWait();
             }
+            other.addWaiter();
             boolean interrupted = false;
-            while (released.getCount() > 0) {
-                long left = running ? runningSince + turnNanos - System.nanoTime() : turnNanos;
-                try {
-                    if (left > 0) {
-                        boolean unused = released.await(left, TimeUnit.NANOSECONDS);
-                    } else {
-                        expired = true;
-                        release();
-                    }
-                } catch (InterruptedException e) {
-                    interrupted = true;
+            for (long held = 0; other.isHeld(); ) {
+                interrupted |= Thread.interrupted();
+                held = sleep(other, held);
+                if (held >= TURN_NANOS && end(other, Claim.State.REVOKED)) {
+                    counters.timeouts.increment();
                 }
             }
             Interrupts.restore(interrupted);
+            long waited = clock.nanos() - start;
+            queuedNanos += waited;
+            counters.queuedNanos.add(waited);
+            return other.state() == Claim.State.RELEASED;
         }
 
-        void release() {
-            claims.remove(this);
-            released.countDown();
+        /** Sleeps once. Returns how long the holder's current attempt has now kept this call waiting. */
+        private long sleep(Claim other, long held) {
+            boolean running = other.running;
+            long attempt = other.runningSince;
+            long start = clock.nanos();
+            clock.sleep(SLEEP_NANOS);
+            boolean sameAttempt = running && other.running && attempt == other.runningSince;
+            return sameAttempt ? held + Math.min(clock.nanos() - start, SLEEP_NANOS) : 0;
+        }
+
+        /** Leaves the queue. The call can enter it again, with a new ticket. */
+        @Override
+        public void close() {
+            ticket = NO_TICKET;
+            if (claim != null) {
+                forfeited |= claim.state() == Claim.State.REVOKED;
+                end(claim, Claim.State.RELEASED);
+                claim = null;
+            }
         }
     }
 }

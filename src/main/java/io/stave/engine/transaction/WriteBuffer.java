@@ -12,9 +12,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writes of one attempt. Its cursors return its puts, and pass over every key of the store that it has written. So
- * that a loop of {@code first()} and {@code delete} does not pass over the same keys again and again, the buffer also
- * remembers the <em>hidden</em> intervals, in which a cursor has found only such keys.
+ * The writes of one attempt. A cursor skips a key of the store that the attempt has deleted or put. A loop of
+ * {@code first()} and {@code delete} would skip ever more of them, so the buffer also remembers the <em>hidden</em>
+ * intervals, in which every key of the store is one that the attempt has written.
  */
 @SuppressWarnings("ByteBufferBackingArray") // keys wrap whole arrays
 final class WriteBuffer {
@@ -41,6 +41,12 @@ final class WriteBuffer {
     @Nullable
     BufferedWrite get(byte[] key) {
         return writes.isEmpty() ? null : writes.get(ByteBuffer.wrap(key));
+    }
+
+    /** By how much {@link #put} would change {@link #bytes}. */
+    long growth(byte[] key, BufferedWrite write) {
+        BufferedWrite replaced = get(key);
+        return write.bytes(key.length) - (replaced == null ? 0 : replaced.bytes(key.length));
     }
 
     /** The array is retained. */
@@ -88,16 +94,14 @@ final class WriteBuffer {
         if (hidden == null) {
             hidden = new TreeMap<>(Arrays::compareUnsigned);
         }
-        byte[] from = interval.from();
-        byte[] to = interval.to();
-        for (Bounds other = lastUpTo(hidden, to);
-                other != null && Bounds.compare(from, other.to()) <= 0;
-                other = lastUpTo(hidden, to)) {
+        Bounds joined = interval;
+        for (Bounds other = lastUpTo(hidden, joined.to());
+                other != null && other.touches(joined);
+                other = lastUpTo(hidden, joined.to())) {
             hidden.remove(other.from());
-            from = Bounds.compare(other.from(), from) < 0 ? other.from() : from;
-            to = Bounds.compare(other.to(), to) > 0 ? other.to() : to;
+            joined = joined.span(other);
         }
-        hidden.put(from, new Bounds(from, to, false));
+        hidden.put(joined.from(), joined);
     }
 
     /** Returns the bounds without the hidden interval that they start in, if any. The result may be empty. */

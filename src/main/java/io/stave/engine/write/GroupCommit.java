@@ -12,11 +12,10 @@ import io.stave.engine.disk.MergeController;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.lock.Leadership;
-import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.ActiveLog;
+import io.stave.engine.log.EngineContext;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.log.PeriodicSync;
-import io.stave.engine.log.WriteContext;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.ManifestEditor;
@@ -46,7 +45,6 @@ public final class GroupCommit {
     private final Consumer<BlobReference> blobRemoval;
 
     private final Leadership leadership;
-    private final Mutex publication;
 
     // Leader only.
     private final Location present = new Location();
@@ -61,7 +59,7 @@ public final class GroupCommit {
      * @param blobRemoval deletes an unreferenced blob
      */
     public GroupCommit(
-            WriteContext store,
+            EngineContext store,
             ActiveLog log,
             KeydirUpdater keydirUpdater,
             PeriodicSync periodicSync,
@@ -71,7 +69,6 @@ public final class GroupCommit {
             LongConsumer garbage,
             Consumer<BlobReference> blobRemoval) {
         this.log = log;
-        this.publication = keydirUpdater.publicationLock();
         this.leadership = store.leadership();
         this.manifestEditor = store.manifestEditor();
         this.keydirUpdater = keydirUpdater;
@@ -168,7 +165,7 @@ public final class GroupCommit {
      * memory partway, the store stops and the overlay stays in place, so readers still see the whole batch.
      */
     private void publish(GroupRecords group, Segment segment) {
-        publication.lock();
+        keydirUpdater.lock(group);
         boolean complete = false;
         try {
             keydirUpdater.publishing(group, segment);
@@ -182,10 +179,7 @@ public final class GroupCommit {
             keydirUpdater.published(group);
             complete = true;
         } finally {
-            if (!complete) {
-                keydirUpdater.abandoned();
-            }
-            publication.unlock();
+            keydirUpdater.end(complete);
         }
     }
 

@@ -2,6 +2,7 @@ package io.stave.engine.write;
 
 import io.stave.internal.Bounds;
 import java.util.Arrays;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,10 +10,10 @@ import org.jspecify.annotations.Nullable;
  * in which each node knows the highest upper bound of its subtree. The elements are the nodes, so no operation
  * allocates or can fail halfway. Not thread-safe.
  */
-final class IntervalTree {
+public final class IntervalTree {
 
     /** A range, which must not change while it is in a tree. */
-    static class Node {
+    public static class Node {
         Bounds interval;
 
         /** Orders equal lower bounds and, being scrambled, balances the tree. 0 while the node is not in one. */
@@ -24,7 +25,7 @@ final class IntervalTree {
         /** Null if a range in the subtree has no upper bound. */
         private byte @Nullable [] maxTo;
 
-        Node(Bounds interval) {
+        protected Node(Bounds interval) {
             this.interval = interval;
         }
     }
@@ -49,8 +50,25 @@ final class IntervalTree {
         return node;
     }
 
+    /** Visits the nodes that share a key with a range. The action must not change the tree. */
+    public void forEachOverlapping(Bounds range, Consumer<Node> action) {
+        forEachOverlapping(root, range, action);
+    }
+
+    private static void forEachOverlapping(@Nullable Node top, Bounds range, Consumer<Node> action) {
+        for (Node node = top; node != null && Bounds.compare(range.from(), node.maxTo) < 0; node = node.right) {
+            forEachOverlapping(node.left, range, action);
+            if (Bounds.compare(node.interval.from(), range.to()) >= 0) {
+                return;
+            }
+            if (Bounds.compare(range.from(), node.interval.to()) < 0) {
+                action.accept(node);
+            }
+        }
+    }
+
     /** Adds a node that is not in the tree, unless its range is empty. */
-    void add(Node node) {
+    public void add(Node node) {
         if (!node.interval.isEmpty()) {
             random ^= random << 13;
             random ^= random >>> 7;
@@ -61,7 +79,7 @@ final class IntervalTree {
     }
 
     /** Removes a node if it is in the tree. */
-    void remove(Node node) {
+    public void remove(Node node) {
         if (node.priority != 0) {
             root = delete(root, node);
             node.priority = 0;

@@ -2,9 +2,6 @@ package io.stave.engine.write;
 
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.segment.RecordFormat;
-import io.stave.engine.index.KeyChange;
-import io.stave.engine.index.RangeIndex;
-import io.stave.engine.index.SpaceSizes;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.Location;
@@ -13,15 +10,13 @@ import io.stave.engine.log.GroupRecords;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
-import io.stave.engine.snapshot.Snapshots;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes changes to the keydir. No other class modifies the keydir of an open store. It also maintains the segments'
- * live byte counts, the {@link RangeIndex} and the {@link SpaceSizes}, and lets open snapshots record locations before
- * they are overwritten.
+ * live byte counts, and reports each change to the {@link PublicationListener}.
  *
  * <p>Only the write leader calls {@link #put} and {@link #delete}, in sequence order (I2) and under the publication
  * lock. Any thread may call {@link #move} and {@link #expire}: they change a key only if it is still at the given
@@ -32,10 +27,9 @@ public final class KeydirUpdater {
     private final KeyDirectory keydir;
     private final LiveSegments segments;
     private final LiveBlobs blobs;
-    private final Snapshots snapshots;
+    private final Publication publication;
     private final Mutex lock;
-    private final RangeIndex index;
-    private final SpaceSizes sizes;
+    private final PublicationListener listener;
     private final IntConsumer superseded;
     private final LongAdder copies = new LongAdder();
 
@@ -43,9 +37,6 @@ public final class KeydirUpdater {
     private final Location previous = new Location();
     private long garbage;
     private boolean firstExpires;
-
-    /** Whether the range index has put off a shorter expiry of the current group until that is visible. */
-    private boolean expiryDeferred;
 
     /**
      * Creates an updater for {@code keydir}.
@@ -57,62 +48,60 @@ public final class KeydirUpdater {
             KeyDirectory keydir,
             LiveSegments segments,
             LiveBlobs blobs,
-            Snapshots snapshots,
-            RangeIndex index,
-            SpaceSizes sizes,
+            Publication publication,
+            PublicationListener listener,
             IntConsumer superseded) {
-        this.lock = snapshots.lock();
-        this.index = index;
-        this.sizes = sizes;
+        this.lock = publication.lock();
+        this.listener = listener;
         this.keydir = keydir;
         this.segments = segments;
         this.blobs = blobs;
-        this.snapshots = snapshots;
+        this.publication = publication;
         this.superseded = superseded;
     }
 
-    Mutex publicationLock() {
-        return lock;
+    /** Takes the publication lock, once the listener is ready for the group. {@link #end} must follow. */
+    void lock(GroupRecords group) {
+        for (Runnable reads = tryLock(group); reads != null; reads = tryLock(group)) {
+            reads.run();
+        }
+    }
+
+    /** Returns null if it holds the lock, or else the disk reads that the listener needs first. */
+    private @Nullable Runnable tryLock(GroupRecords group) {
+        boolean ready = false;
+        lock.lock();
+        try {
+            Runnable reads = listener.prepare(group);
+            ready = reads == null;
+            return reads;
+        } finally {
+            if (!ready) {
+                lock.unlock();
+            }
+        }
     }
 
     /** Starts to publish a group, which is the last in {@code segment}. */
     void publishing(GroupRecords group, Segment segment) {
-        snapshots.publishing(group.lastSequence(), segment);
-        if (index.beginGroup()) {
-            expiryDeferred = false;
-            updateIndex(group, false);
-        }
+        publication.begin(group.lastSequence(), segment);
+        listener.publishing(group);
     }
 
     /** Records that the whole group is visible. */
     void published(GroupRecords group) {
-        if (index.isInGroup()) {
-            updateIndex(group, true);
-            index.endGroup();
-        }
-        snapshots.published(group.lastSequence());
+        listener.published(group);
+        publication.complete(group.lastSequence());
     }
 
-    /** Called if a group is only partly visible, which stops the store. */
-    void abandoned() {
-        index.close();
-        sizes.close();
-    }
-
-    /** The index gets a key before it is visible, and loses it only afterwards. */
-    private void updateIndex(GroupRecords group, boolean visible) {
+    /** Releases the publication lock. A group that is not {@code complete} stops the store. */
+    void end(boolean complete) {
         try {
-            for (int i = 0; i < group.count(); i++) {
-                boolean tombstone = group.isTombstone(i);
-                boolean expires = group.expiry(i) != RecordFormat.NO_EXPIRY;
-                boolean due = visible ? tombstone || (expires && expiryDeferred) : !tombstone;
-                if (due && group.find(group.high(i), group.low(i)) == i) {
-                    KeyChange change = new KeyChange(group.copyKey(i), tombstone, group.expiry(i), group.sequence(i));
-                    expiryDeferred |= index.apply(change, visible) && expires;
-                }
+            if (!complete) {
+                listener.abandoned();
             }
-        } catch (OutOfMemoryError e) {
-            index.clear();
+        } finally {
+            lock.unlock();
         }
     }
 
@@ -132,12 +121,11 @@ public final class KeydirUpdater {
         assert lock.isHeldByCurrentThread();
         segment.addLive(length);
         int flags = Location.flags(expiry != RecordFormat.NO_EXPIRY, blob != null);
-        snapshots.changing(high, low, key);
         if (blob != null) {
             blobs.add(segment.handle(), offset, blob, expiry);
         }
         boolean replaced = keydir.put(high, low, key, segment.handle(), offset, length, flags, previous);
-        sizes.put(high, low, key, replaced ? previous : null, expiry);
+        listener.put(high, low, key, replaced ? previous : null, expiry);
         if (replaced) {
             if (previous.segment == segment.handle()) {
                 superseded.accept(previous.offset);
@@ -153,9 +141,8 @@ public final class KeydirUpdater {
     void delete(long high, int low, Key key, Segment segment, int length) {
         assert lock.isHeldByCurrentThread();
         segment.addTombstone(length);
-        snapshots.changing(high, low, key);
         if (keydir.remove(high, low, key, previous)) {
-            sizes.removed(high, low, key, previous);
+            listener.removed(high, low, key, previous);
             removePrevious(null);
         }
     }
@@ -189,19 +176,20 @@ public final class KeydirUpdater {
         return first;
     }
 
-    /** Removes an expired key if it is still at location {@code at}, and returns whether it did. Thread-safe. */
-    public boolean expire(long high, int low, Key key, Location at) {
+    /** Removes an expired key if it still has this record, and returns whether it did. Thread-safe. */
+    public boolean expire(long high, int low, Key key, Location at, long sequence) {
         Location removed = new Location();
-        boolean expired = snapshots.removing(high, low, key, at, () -> {
-            boolean found = keydir.removeIf(high, low, key, at.segment, at.offset, removed);
-            if (found) {
-                sizes.removed(high, low, key, removed);
+        boolean expired;
+        lock.lock();
+        try {
+            listener.expiring(high, low, key, at, sequence);
+            expired = keydir.removeIf(high, low, key, at.segment, at.offset, removed);
+            if (expired) {
+                listener.removed(high, low, key, removed);
             }
-            if (found && snapshots.anyOpen()) {
-                index.sweptDuringSnapshot();
-            }
-            return found;
-        });
+        } finally {
+            lock.unlock();
+        }
         if (expired) {
             segments.expired(removed);
             if (refersToBlob(removed)) {

@@ -1,6 +1,7 @@
 package io.stave.engine.write;
 
 import io.stave.engine.log.GroupRecords;
+import io.stave.engine.log.KeyChange;
 import io.stave.internal.Bounds;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -14,16 +15,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PendingKeys {
 
-    static final PendingKeys NONE = new PendingKeys(new PendingKey[0], 0, 0, 0);
+    static final PendingKeys NONE = new PendingKeys(new KeyChange[0], 0, 0, 0);
 
-    private static final Comparator<PendingKey> BY_KEY = (one, other) -> Arrays.compareUnsigned(one.key(), other.key());
+    private static final Comparator<KeyChange> BY_KEY = (one, other) -> Arrays.compareUnsigned(one.key(), other.key());
 
-    private final PendingKey[] sorted;
+    private final KeyChange[] sorted;
     private final int count;
     private final long firstSequence;
     private final long lastSequence;
 
-    private PendingKeys(PendingKey[] sorted, int count, long firstSequence, long lastSequence) {
+    private PendingKeys(KeyChange[] sorted, int count, long firstSequence, long lastSequence) {
         this.sorted = sorted;
         this.count = count;
         this.firstSequence = firstSequence;
@@ -34,7 +35,7 @@ public final class PendingKeys {
     PendingKeys update(List<WriteGroup> groups) {
         long first = Long.MAX_VALUE;
         long last = 0;
-        List<PendingKey> added = new ArrayList<>();
+        List<KeyChange> added = new ArrayList<>();
         for (int group = groups.size() - 1; group >= 0; group--) {
             GroupRecords records = groups.get(group).records;
             if (records.count() > 0) {
@@ -42,8 +43,7 @@ public final class PendingKeys {
                 last = Math.max(last, records.lastSequence());
             }
             for (int i = records.count() - 1; i >= 0 && records.sequence(i) > lastSequence; i--) {
-                added.add(new PendingKey(
-                        records.copyKey(i), records.sequence(i), records.isTombstone(i), records.expiry(i)));
+                added.add(records.change(i));
             }
         }
         if (last == 0) {
@@ -53,12 +53,12 @@ public final class PendingKeys {
         return added.isEmpty() && first == firstSequence ? this : merge(added, first, last);
     }
 
-    private PendingKeys merge(List<PendingKey> added, long first, long last) {
-        PendingKey[] merged = new PendingKey[count + added.size()];
+    private PendingKeys merge(List<KeyChange> added, long first, long last) {
+        KeyChange[] merged = new KeyChange[count + added.size()];
         int size = 0;
         int old = 0;
-        PendingKey previous = null;
-        for (PendingKey next : added) {
+        KeyChange previous = null;
+        for (KeyChange next : added) {
             if (previous == null || BY_KEY.compare(previous, next) != 0) {
                 int at = Arrays.binarySearch(sorted, old, count, next, BY_KEY);
                 size = copyUnfinished(old, at < 0 ? -at - 1 : at, first, merged, size);
@@ -71,7 +71,7 @@ public final class PendingKeys {
     }
 
     /** Returns the new size of the target. */
-    private int copyUnfinished(int from, int to, long first, PendingKey[] target, int size) {
+    private int copyUnfinished(int from, int to, long first, KeyChange[] target, int size) {
         int end = size;
         for (int i = from; i < to; i++) {
             if (sorted[i].sequence() >= first) {
@@ -87,7 +87,7 @@ public final class PendingKeys {
     }
 
     /** Returns the first write within the bounds, in scan order, or null. */
-    public @Nullable PendingKey first(Bounds bounds) {
+    public @Nullable KeyChange first(Bounds bounds) {
         byte[] to = bounds.to();
         int at = !bounds.descending() ? ceiling(bounds.from()) : to == null ? count - 1 : ceiling(to) - 1;
         return at >= 0 && at < count && bounds.contains(sorted[at].key()) ? sorted[at] : null;

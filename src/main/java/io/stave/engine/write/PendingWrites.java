@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.StackGuard;
 import io.stave.engine.log.GroupRecords;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +56,7 @@ final class PendingWrites {
     /** Returns null if the key has no pending record. */
     @Nullable
     Found find(Fingerprint fingerprint, KeyBytes key, boolean withValue) {
+        StackGuard.ensureRoom();
         lock.lock();
         try {
             WriteGroup group = groups.find(fingerprint.high, fingerprint.low);
@@ -80,6 +82,7 @@ final class PendingWrites {
      */
     @Nullable
     PendingKeys watch(RangeWatch watch) {
+        StackGuard.ensureRoom();
         lock.lock();
         try {
             watches.add(watch);

@@ -12,9 +12,10 @@ import io.stave.engine.common.NoInline;
 import io.stave.engine.common.Worker;
 import io.stave.engine.lock.Leadership;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.StackGuard;
 import io.stave.engine.log.ActiveLog;
+import io.stave.engine.log.EngineContext;
 import io.stave.engine.log.GroupRecords;
-import io.stave.engine.log.WriteContext;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Condition;
@@ -93,7 +94,8 @@ public final class WriteQueue {
      * @param groupLimit the maximum size in bytes of a group with more than one request
      * @param asyncLimit the maximum bytes of asynchronous writes in flight
      */
-    public WriteQueue(WriteContext store, GroupCommit groupCommit, int groupLimit, long asyncLimit, long nextSequence) {
+    public WriteQueue(
+            EngineContext store, GroupCommit groupCommit, int groupLimit, long asyncLimit, long nextSequence) {
         this.groupCommit = groupCommit;
         this.conditions = new Conditions(store.reads(), store.clock(), lock);
         this.leadership = store.leadership();
@@ -124,6 +126,7 @@ public final class WriteQueue {
     }
 
     private long commit(WriteRequest request) {
+        StackGuard.ensureRoom();
         boolean retried = false;
         while (true) {
             prepare(request);
@@ -185,6 +188,7 @@ public final class WriteQueue {
      * conditions.
      */
     public <R> CompletableFuture<R> writeAsync(WriteRequest request, Overflow overflow, Supplier<R> result) {
+        StackGuard.ensureRoom();
         completer.ensureProgress(); // before the write joins a group
         if (request.isLarge()) {
             // Block or reject before allocating memory for the copy.

@@ -57,6 +57,7 @@ class JfrEventsTest {
             "io.stave.SlowOperation",
             "io.stave.Corruption",
             "io.stave.Stop",
+            "io.stave.Transaction",
             "io.stave.LowDisk");
 
     @TempDir
@@ -199,6 +200,24 @@ class JfrEventsTest {
     }
 
     @Test
+    void transactionEventCountsItsConflicts() throws Exception {
+        try (Stave store = open()) {
+            byte[] key = bytes("key");
+            RecordedEvent event = only(record(
+                    "io.stave.Transaction",
+                    () -> store.runInTransaction(tx -> {
+                        if (tx.get(key) == null) {
+                            store.put(key, key);
+                        }
+                        tx.delete(key);
+                    })));
+            assertTrue(event.getBoolean("committed"));
+            assertEquals(1, event.getInt("conflicts"));
+            assertEquals(Duration.ZERO, event.getDuration("queued"));
+        }
+    }
+
+    @Test
     void fsyncEventReportsSegmentAndByteCount() throws Exception {
         try (Stave store = open()) {
             put(store, 0, 1);
@@ -326,6 +345,7 @@ class JfrEventsTest {
                         MergeEvent.class,
                         ForceEvent.class,
                         SlowOperationEvent.class,
+                        TransactionEvent.class,
                         CorruptionEvent.class,
                         StopEvent.class,
                         LowDiskEvent.class)

@@ -19,13 +19,13 @@ public final class Ceilings {
     /** Advances the next version to just below the MANIFEST's current ceiling. */
     public static void skipVersions(Stave store) {
         StoreComponents components = (StoreComponents) get(store, "components");
-        ManifestEditor manifestEditor = (ManifestEditor) get(components, "manifestEditor");
-        set(components.writeQueue, "nextSequence", manifestEditor.sequenceCeiling() - HEADROOM + 1);
+        ManifestEditor manifestEditor = (ManifestEditor) get(components.storage, "manifestEditor");
+        set(components.writes.queue, "nextSequence", manifestEditor.sequenceCeiling() - HEADROOM + 1);
     }
 
     /** Advances the next segment id to just below the ceiling. */
     public static void skipSegmentIds(Stave store) {
-        Object manifestEditor = get(get(store, "components"), "manifestEditor");
+        Object manifestEditor = get(get(get(store, "components"), "storage"), "manifestEditor");
         long next = (long) get(manifestEditor, "nextSegmentId");
         set(manifestEditor, "nextSegmentId", next + ManifestEditor.SEGMENT_ID_BLOCK - 1 - HEADROOM);
     }

@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import io.stave.engine.StoreComponents;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,7 +10,7 @@ import io.stave.engine.Engine;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.SyncInterval;
-import io.stave.engine.log.WriteContext;
+import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.write.KeydirUpdater;
 import java.io.IOException;
@@ -43,8 +44,8 @@ class MergeProgressTest extends MergeStores {
                 }
                 store.apply(batch);
             }
-            Object merger = field(field(store, "components"), "merger");
-            WriteContext parts = (WriteContext) field(merger, "store");
+            Object merger = ((StoreComponents) field(store, "components")).maintenance.merger;
+            EngineContext parts = (EngineContext) field(merger, "store");
             List<Segment> live = parts.segments().list();
             List<Segment> inputs = live.subList(0, live.size() - 1);
             RoundEncoding encoding = new RoundEncoding(RoundEncoding.Growth.IMPOSSIBLE);

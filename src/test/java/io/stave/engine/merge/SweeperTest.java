@@ -13,6 +13,7 @@ import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.SegmentStats;
 import io.stave.TestDepth;
+import io.stave.engine.Maintenance;
 import io.stave.engine.StoreCloser;
 import io.stave.engine.StoreComponents;
 import io.stave.engine.StoreOpener;
@@ -77,24 +78,25 @@ class SweeperTest {
     }
 
     private long put(String key, int length, long expiry) {
-        return components.writeQueue.write(write(key, length, expiry));
+        return components.writes.queue.write(write(key, length, expiry));
     }
 
     private Write write(String key, int length, long expiry) {
         KeyBytes bytes = KeyBytes.of(key.getBytes(UTF_8));
         ByteBuffer value = ByteBuffer.allocate(length);
-        return Write.put(bytes, components.reads.fingerprint(bytes), value, expiry, Condition.ALWAYS, 0, Durability.OS);
+        return Write.put(
+                bytes, components.storage.reads.fingerprint(bytes), value, expiry, Condition.ALWAYS, 0, Durability.OS);
     }
 
     /** Rolls the active segment. */
     private void seal() {
-        components.writeQueue.forceThen(() -> {});
+        components.writes.queue.forceThen(() -> {});
         put("fill " + components.stats().lastVersion(), 3900, RecordFormat.NO_EXPIRY);
         put("next " + components.stats().lastVersion(), 3900, RecordFormat.NO_EXPIRY);
     }
 
     private boolean shows(String key) {
-        return components.reads.points().get(KeyBytes.of(key.getBytes(UTF_8))) != null;
+        return components.storage.reads.points().get(KeyBytes.of(key.getBytes(UTF_8))) != null;
     }
 
     private SegmentStats segment(long id) {
@@ -115,17 +117,17 @@ class SweeperTest {
         seal();
         long keys = components.stats().keys();
         long dead = segment(1).deadBytes();
-        assertEquals(START + 10, components.sweeper.sweep());
+        assertEquals(START + 10, components.maintenance.sweeper.sweep());
         assertEquals(dead, segment(1).deadBytes());
         clock.set(START + 11);
-        assertEquals(START + 20, components.sweeper.sweep());
+        assertEquals(START + 20, components.maintenance.sweeper.sweep());
         assertEquals(dead + 2 * RECORD, segment(1).deadBytes());
         assertEquals(2 * RECORD, segment(1).expiredBytes());
         assertEquals(2 * RECORD, components.stats().space().expiredBytes());
         assertEquals(keys - 2, components.stats().keys());
         assertTrue(shows("b") && shows("d"));
         clock.set(START + 20);
-        assertEquals(Segment.NO_EXPIRY, components.sweeper.sweep());
+        assertEquals(Segment.NO_EXPIRY, components.maintenance.sweeper.sweep());
         assertEquals(3 * RECORD, segment(1).expiredBytes());
         assertEquals(keys - 3, components.stats().keys());
         assertTrue(shows("d"));
@@ -140,12 +142,12 @@ class SweeperTest {
         put("b", 100, RecordFormat.NO_EXPIRY);
         long dead = segment(1).deadBytes();
         clock.set(START + 12);
-        assertEquals(START + 15, components.sweeper.sweep());
+        assertEquals(START + 15, components.maintenance.sweeper.sweep());
         assertEquals(dead, segment(1).deadBytes());
         assertEquals(0, segment(1).expiredBytes());
         assertTrue(shows("a") && shows("b"));
         clock.set(START + 15);
-        components.sweeper.sweep();
+        components.maintenance.sweeper.sweep();
         assertEquals(RECORD, segment(1).expiredBytes());
         assertEquals(dead + RECORD, segment(1).deadBytes());
         assertTrue(shows("b"));
@@ -156,16 +158,16 @@ class SweeperTest {
         put("a", 100, START + 10);
         put("b", 100, START + 500);
         clock.set(START + 10);
-        components.sweeper.sweepAll();
+        components.maintenance.sweeper.sweepAll();
         assertEquals(1, components.stats().keys());
         assertEquals(RECORD, segment(1).expiredBytes());
         // Expiries from both before and after that sweep are still tracked.
         put("c", 100, START + 400);
         clock.set(START + 400);
-        components.sweeper.sweepAll();
+        components.maintenance.sweeper.sweepAll();
         assertFalse(components.stats().keys() == 2);
         clock.set(START + 500);
-        components.sweeper.sweepAll();
+        components.maintenance.sweeper.sweepAll();
         assertEquals(0, components.stats().keys());
         assertEquals(3 * RECORD, segment(1).expiredBytes());
     }
@@ -175,12 +177,12 @@ class SweeperTest {
         put("l", 100, START + 1_000_000);
         clock.set(START + 1);
         put("p", 100, START);
-        components.sweeper.sweepAll();
+        components.maintenance.sweeper.sweepAll();
         put("s", 100, START + 10);
         seal();
-        assertEquals(START + 10, components.sweeper.sweep());
+        assertEquals(START + 10, components.maintenance.sweeper.sweep());
         clock.set(START + 10);
-        assertEquals(START + 1_000_000, components.sweeper.sweep());
+        assertEquals(START + 1_000_000, components.maintenance.sweeper.sweep());
         assertEquals(2 * RECORD, segment(1).expiredBytes());
     }
 
@@ -190,15 +192,15 @@ class SweeperTest {
             put(Character.toString('A' + i % 20), 10, START + i);
         }
         clock.set(START + 35);
-        long next = components.sweeper.sweep();
+        long next = components.maintenance.sweeper.sweep();
         assertTrue(components.stats().space().expiredBytes() > 0);
         for (int i = 36; i < 60; i++) {
             assertTrue(next > clock.millis(), "the next sweep comes later");
             clock.set(START + i);
-            next = components.sweeper.sweep();
+            next = components.maintenance.sweeper.sweep();
         }
-        components.sweeper.sweepAll();
-        assertEquals(Segment.NO_EXPIRY, components.sweeper.sweep());
+        components.maintenance.sweeper.sweepAll();
+        assertEquals(Segment.NO_EXPIRY, components.maintenance.sweeper.sweep());
         assertEquals(0, components.stats().keys());
     }
 
@@ -235,14 +237,14 @@ class SweeperTest {
         }
         seal();
         long sixteenth = segment(1).length() / 16;
-        long next = components.sweeper.sweep();
+        long next = components.maintenance.sweeper.sweep();
         assertEquals(START + 1000, next);
         int sweeps = 0;
         long before = 0;
         while (next != Segment.NO_EXPIRY) {
             assertTrue(next > clock.millis(), "the next sweep comes later");
             clock.set(next);
-            next = components.sweeper.sweep();
+            next = components.maintenance.sweeper.sweep();
             long expired = segment(1).expiredBytes();
             assertTrue(sweeps == 0 || next == Segment.NO_EXPIRY || expired - before >= sixteenth);
             before = expired;
@@ -256,8 +258,8 @@ class SweeperTest {
         assertTrue(sweeps <= 17, sweeps + " sweeps");
         int reads = directory.count(FileOp.READ, name -> true);
         clock.advance(1_000_000);
-        assertEquals(Segment.NO_EXPIRY, components.sweeper.sweep());
-        components.sweeper.sweepAll();
+        assertEquals(Segment.NO_EXPIRY, components.maintenance.sweeper.sweep());
+        components.maintenance.sweeper.sweepAll();
         assertEquals(reads, directory.count(FileOp.READ, name -> true), "no segment is read once nothing can expire");
     }
 
@@ -269,7 +271,7 @@ class SweeperTest {
         put("for ever", 100, Long.MAX_VALUE);
         seal();
         clock.set(Long.MAX_VALUE - 1);
-        assertEquals(Long.MAX_VALUE, components.sweeper.sweep());
+        assertEquals(Long.MAX_VALUE, components.maintenance.sweeper.sweep());
         assertEquals(20 * RECORD, segment(1).expiredBytes());
         clock.set(START);
         assertFalse(shows("A"), "a user-supplied clock is trusted");
@@ -281,9 +283,9 @@ class SweeperTest {
         put("a", 100, START + 10);
         seal();
         clock.set(-START);
-        assertEquals(START + 10, components.sweeper.sweep());
+        assertEquals(START + 10, components.maintenance.sweeper.sweep());
         clock.set(Long.MIN_VALUE);
-        assertEquals(START + 10, components.sweeper.sweep());
+        assertEquals(START + 10, components.maintenance.sweeper.sweep());
         assertEquals(0, segment(1).expiredBytes());
     }
 
@@ -295,7 +297,7 @@ class SweeperTest {
         seal();
         clock.set(START + 10);
         reopen();
-        assertEquals(START + 2000, components.sweeper.sweep());
+        assertEquals(START + 2000, components.maintenance.sweeper.sweep());
         assertEquals(RECORD, segment(1).expiredBytes());
         closing.close();
         files = files.afterCrash(CrashState.syncedOnly());
@@ -303,7 +305,7 @@ class SweeperTest {
         directory = new GateDirectory(files);
         open();
         assertEquals(0, segment(1).expiredBytes(), "sweeps are not persisted");
-        assertEquals(START + 2000, components.sweeper.sweep());
+        assertEquals(START + 2000, components.maintenance.sweeper.sweep());
         assertEquals(RECORD, segment(1).expiredBytes());
     }
 
@@ -314,12 +316,12 @@ class SweeperTest {
         put("b", 100, Long.MAX_VALUE - 1);
         put("c", 100, 7);
         seal();
-        assertEquals(7, components.sweeper.sweep());
+        assertEquals(7, components.maintenance.sweeper.sweep());
         assertEquals(RECORD, segment(1).expiredBytes());
         clock.set(7);
-        assertEquals(Long.MAX_VALUE - 1, components.sweeper.sweep());
+        assertEquals(Long.MAX_VALUE - 1, components.maintenance.sweeper.sweep());
         clock.set(Long.MAX_VALUE - 1);
-        assertEquals(Segment.NO_EXPIRY, components.sweeper.sweep());
+        assertEquals(Segment.NO_EXPIRY, components.maintenance.sweeper.sweep());
         assertEquals(3 * RECORD, segment(1).expiredBytes());
     }
 
@@ -330,7 +332,7 @@ class SweeperTest {
         seal();
         files.delete("0000000000000001.hint");
         clock.set(START + 10);
-        assertEquals(START + 900, components.sweeper.sweep());
+        assertEquals(START + 900, components.maintenance.sweeper.sweep());
         assertTrue(shows("a"));
     }
 
@@ -341,7 +343,7 @@ class SweeperTest {
         seal();
         files.delete("0000000000000001.hint");
         clock.set(START + 10);
-        assertEquals(START + 2000, components.sweeper.sweep());
+        assertEquals(START + 2000, components.maintenance.sweeper.sweep());
         assertEquals(RECORD, segment(1).expiredBytes());
     }
 
@@ -352,14 +354,14 @@ class SweeperTest {
         clock.set(START + 10);
         GateDirectory.Rule unreadable =
                 directory.fail(FileOp.OPEN, name -> name.startsWith("0000000000000001"), new IOException("of a test"));
-        assertEquals(START + 10 + 3_600_000, components.sweeper.sweep());
+        assertEquals(START + 10 + 3_600_000, components.maintenance.sweeper.sweep());
         assertEquals(0, segment(1).expiredBytes());
         directory.remove(unreadable);
         clock.set(START + 10 + 3_599_999);
-        assertEquals(START + 10 + 3_600_000, components.sweeper.sweep());
+        assertEquals(START + 10 + 3_600_000, components.maintenance.sweeper.sweep());
         assertEquals(0, segment(1).expiredBytes());
         clock.advance(1);
-        assertEquals(Segment.NO_EXPIRY, components.sweeper.sweep());
+        assertEquals(Segment.NO_EXPIRY, components.maintenance.sweeper.sweep());
         assertEquals(RECORD, segment(1).expiredBytes());
     }
 
@@ -374,9 +376,9 @@ class SweeperTest {
                 throw new OutOfMemoryError("for this test");
             }
         });
-        assertThrows(OutOfMemoryError.class, () -> components.sweeper.sweep());
+        assertThrows(OutOfMemoryError.class, () -> components.maintenance.sweeper.sweep());
         directory.remove(noMemory);
-        assertEquals(Segment.NO_EXPIRY, components.sweeper.sweep());
+        assertEquals(Segment.NO_EXPIRY, components.maintenance.sweeper.sweep());
         assertEquals(RECORD, segment(1).expiredBytes());
     }
 
@@ -390,7 +392,7 @@ class SweeperTest {
         content[64 + RECORD + 50] ^= 1;
         files.damage("0000000000000001.seg", content);
         clock.set(START + 10);
-        assertEquals(START + 10 + 3_600_000, components.sweeper.sweep());
+        assertEquals(START + 10 + 3_600_000, components.maintenance.sweeper.sweep());
         assertEquals(RECORD, segment(1).expiredBytes());
     }
 
@@ -406,7 +408,7 @@ class SweeperTest {
                 put("a", 200, START + 900);
             }
         });
-        assertEquals(START + 900, components.sweeper.sweep());
+        assertEquals(START + 900, components.maintenance.sweeper.sweep());
         assertTrue(shows("a"));
         assertEquals(0, components.stats().space().expiredBytes());
     }
@@ -424,10 +426,10 @@ class SweeperTest {
             if (act == FileOp.CREATE && name.endsWith(".hint.tmp") && !swept[0]) {
                 swept[0] = true;
                 clock.set(START + 10);
-                components.sweeper.sweep();
+                components.maintenance.sweeper.sweep();
             }
         });
-        long output = components.merger.merge(List.of(1L)).outputs().get(0);
+        long output = components.maintenance.merger.merge(List.of(1L)).outputs().get(0);
         assertTrue(swept[0]);
         assertEquals(RECORD, segment(output).deadBytes());
         assertFalse(shows("a"));
@@ -437,7 +439,7 @@ class SweeperTest {
         reopen();
         assertTrue(shows("a"), "the record still exists, and has not expired by the reset clock");
         clock.set(START + 10);
-        components.merger.merge(null);
+        components.maintenance.merger.merge(null);
         assertEquals(0, components.stats().space().expiredBytes());
         clock.set(START);
         reopen();
@@ -451,11 +453,11 @@ class SweeperTest {
         put("b", 100, START + 5);
         seal();
         clock.set(START + 5);
-        long output = components.merger.merge(List.of(1L)).outputs().get(0);
-        assertEquals(START + 10, components.sweeper.sweep());
+        long output = components.maintenance.merger.merge(List.of(1L)).outputs().get(0);
+        assertEquals(START + 10, components.maintenance.sweeper.sweep());
         assertEquals(0, segment(output).deadBytes());
         clock.set(START + 10);
-        assertEquals(Segment.NO_EXPIRY, components.sweeper.sweep());
+        assertEquals(Segment.NO_EXPIRY, components.maintenance.sweeper.sweep());
         assertEquals(RECORD, segment(output).expiredBytes());
     }
 
@@ -465,7 +467,7 @@ class SweeperTest {
         seal();
         clock.set(START + 10);
         GateDirectory.Gate gate = directory.hold(FileOp.READ, name -> name.endsWith("1.hint"));
-        Background<Long> sweep = Background.run(components.sweeper::sweep);
+        Background<Long> sweep = Background.run(components.maintenance.sweeper::sweep);
         gate.awaitArrivals(1);
         Background<Boolean> close = Background.start(closing::close).awaitWaiting();
         assertFalse(close.done());
@@ -473,19 +475,19 @@ class SweeperTest {
         close.join();
         assertEquals(START + 10, sweep.join());
         int opened = directory.count(FileOp.OPEN, name -> true);
-        components.sweeper.sweepAll();
+        components.maintenance.sweeper.sweepAll();
         assertEquals(opened, directory.count(FileOp.OPEN, name -> true));
     }
 
     @Test
     void delayBetweenExpirySweepsIsClamped() {
-        assertEquals(60_000, StoreComponents.pause(START + 60_001, START, 60_000));
-        assertEquals(59_999, StoreComponents.pause(START + 59_999, START, 60_000));
-        assertEquals(1, StoreComponents.pause(START, START, 60_000));
-        assertEquals(1, StoreComponents.pause(START - 1, START, 60_000));
-        assertEquals(60_000, StoreComponents.pause(Long.MAX_VALUE - 1, Long.MIN_VALUE, 60_000));
-        assertEquals(60_000, StoreComponents.pause(Long.MAX_VALUE - 1, -1, 60_000));
-        assertEquals(5, StoreComponents.pause(Long.MAX_VALUE - 1, Long.MAX_VALUE - 6, 60_000));
+        assertEquals(60_000, Maintenance.pause(START + 60_001, START, 60_000));
+        assertEquals(59_999, Maintenance.pause(START + 59_999, START, 60_000));
+        assertEquals(1, Maintenance.pause(START, START, 60_000));
+        assertEquals(1, Maintenance.pause(START - 1, START, 60_000));
+        assertEquals(60_000, Maintenance.pause(Long.MAX_VALUE - 1, Long.MIN_VALUE, 60_000));
+        assertEquals(60_000, Maintenance.pause(Long.MAX_VALUE - 1, -1, 60_000));
+        assertEquals(5, Maintenance.pause(Long.MAX_VALUE - 1, Long.MAX_VALUE - 6, 60_000));
     }
 
     @Test
@@ -493,8 +495,8 @@ class SweeperTest {
         put("a", 100, START + 10);
         clock.set(START + 10);
         assertFalse(shows("a"));
-        assertNull(components.reads.points().getEntry(KeyBytes.of("a".getBytes(UTF_8))));
+        assertNull(components.storage.reads.points().getEntry(KeyBytes.of("a".getBytes(UTF_8))));
         clock.set(START + 9);
-        assertNotNull(components.reads.points().getEntry(KeyBytes.of("a".getBytes(UTF_8))));
+        assertNotNull(components.storage.reads.points().getEntry(KeyBytes.of("a".getBytes(UTF_8))));
     }
 }

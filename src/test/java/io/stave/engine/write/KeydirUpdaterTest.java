@@ -4,39 +4,23 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.StoreListener;
-import io.stave.engine.common.BackgroundErrorHandler;
-import io.stave.engine.common.Counters;
-import io.stave.engine.common.EngineSettings;
-import io.stave.engine.common.EventDispatcher;
-import io.stave.engine.common.ExpiryClock;
-import io.stave.engine.common.IndexSettings;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.common.KeydirMemory;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.segment.RecordFormat;
-import io.stave.engine.index.RangeIndex;
-import io.stave.engine.index.SpaceSizes;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.keydir.Key;
-import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.Location;
-import io.stave.engine.lock.Mutex;
-import io.stave.engine.read.BlobFiles;
-import io.stave.engine.read.ReadContext;
-import io.stave.engine.read.ReadPath;
+import io.stave.engine.log.GroupRecords;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
-import io.stave.engine.segments.ReaderEpoch;
-import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.TestSegments;
-import io.stave.engine.snapshot.Snapshots;
 import io.stave.engine.support.LogFile;
-import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -52,35 +36,45 @@ class KeydirUpdaterTest {
     private final Segment first = segment(1);
     private final Segment copy = segment(2);
     private final LiveSegments segments = new LiveSegments(List.of(first, copy));
-    private final KeyHash hash = new KeyHash(1, 2);
-    private final ReaderEpoch epoch = new ReaderEpoch();
-    private final ExpiryClock clock = ExpiryClock.of(InstantSource.system());
-    private final EventDispatcher events =
-            new EventDispatcher(Path.of("test"), StoreListener.NONE, EngineSettings.INLINE);
-    private final BlobFiles files = new BlobFiles(directory, events, false);
     private final LiveBlobs blobs = new LiveBlobs();
-    private final ReadContext store = new ReadContext(directory, hash, keydir, segments, epoch, clock, events, files);
-    private final Mutex lock = new Mutex();
-    private final Snapshots snapshots = new Snapshots(
-            store,
-            new ReadPath(store, new Counters()),
-            new Reclaimer(epoch, new BackgroundErrorHandler(), EngineSettings.INLINE),
-            lock,
-            1 << 20,
-            0);
-    private final KeydirUpdater keydirUpdater = new KeydirUpdater(
-            keydir,
-            segments,
-            blobs,
-            snapshots,
-            new RangeIndex(lock, snapshots::published, IndexSettings.EAGER),
-            new SpaceSizes(
-                    lock, new ReadPath(store, new Counters()), clock, new KeydirMemory(directory, Runnable::run)),
-            offset -> {});
+    private final Publication publication = new Publication(0);
+    private final KeydirUpdater keydirUpdater =
+            new KeydirUpdater(keydir, segments, blobs, publication, new Deaf(), offset -> {});
+
+    /** The core works without any of the features that are built on it. */
+    private static final class Deaf implements PublicationListener {
+        @Override
+        public @Nullable Runnable prepare(GroupRecords group) {
+            return null;
+        }
+
+        @Override
+        public void publishing(GroupRecords group) {}
+
+        @Override
+        public void put(long high, int low, Key key, @Nullable Location replaced, long expiry) {}
+
+        @Override
+        public void removed(long high, int low, Key key, Location record) {}
+
+        @Override
+        public void published(GroupRecords group) {}
+
+        @Override
+        public void abandoned() {}
+
+        @Override
+        public void expiring(long high, int low, Key key, Location record, long sequence) {}
+    }
 
     @BeforeEach
     void publishAsTheLeaderWould() {
-        lock.lock();
+        publication.lock().lock();
+    }
+
+    @AfterEach
+    void unlock() {
+        publication.lock().unlock();
     }
 
     private Segment segment(long id) {
@@ -128,7 +122,7 @@ class KeydirUpdaterTest {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, 5, null);
         Location seen = find();
         keydirUpdater.put(HIGH, LOW, KEY, first, 164, 100, RecordFormat.NO_EXPIRY, null);
-        assertFalse(keydirUpdater.expire(HIGH, LOW, KEY, seen));
+        assertFalse(keydirUpdater.expire(HIGH, LOW, KEY, seen, 1));
         assertEquals(164, find().offset);
         assertEquals(0, first.expiredBytes());
     }
@@ -156,7 +150,7 @@ class KeydirUpdaterTest {
         keydirUpdater.put(HIGH, LOW, KEY, first, 164, 100, 5, blob(7));
         assertEquals(Location.BLOB | Location.EXPIRY, find().flags);
         assertFalse(blobs.anyUnreferenced());
-        assertTrue(keydirUpdater.expire(HIGH, LOW, KEY, find()));
+        assertTrue(keydirUpdater.expire(HIGH, LOW, KEY, find(), 1));
         assertEquals(List.of(blob(7)), blobs.takeUnreferenced());
     }
 

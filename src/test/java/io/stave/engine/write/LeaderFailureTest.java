@@ -63,6 +63,6 @@ class LeaderFailureTest {
         components.setAccessible(true);
         Field commit = WriteQueue.class.getDeclaredField("groupCommit");
         commit.setAccessible(true);
-        commit.set(((StoreComponents) components.get(store)).writeQueue, null);
+        commit.set(((StoreComponents) components.get(store)).writes.queue, null);
     }
 }

@@ -154,7 +154,19 @@ final class NodeStats {
                         .orElseThrow(),
                 new Stats.RangeIndex(
                         a.rangeIndex().bytes() + b.rangeIndex().bytes(),
-                        Math.max(a.rangeIndex().limit(), b.rangeIndex().limit())));
+                        Math.max(a.rangeIndex().limit(), b.rangeIndex().limit())),
+                new Stats.Sizes(
+                        a.sizes().spaces() + b.sizes().spaces(),
+                        a.sizes().bytes() + b.sizes().bytes()),
+                sum(a.transactions(), b.transactions()));
+    }
+
+    private static Stats.Transactions sum(Stats.Transactions a, Stats.Transactions b) {
+        return new Stats.Transactions(
+                a.commits() + b.commits(),
+                a.conflicts() + b.conflicts(),
+                a.queuedNanos() + b.queuedNanos(),
+                a.timeouts() + b.timeouts());
     }
 
     private static Stats.Space sum(Stats.Space a, Stats.Space b) {

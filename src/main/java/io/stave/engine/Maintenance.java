@@ -1,0 +1,138 @@
+package io.stave.engine;
+
+import io.stave.Options;
+import io.stave.engine.backup.Checkpoints;
+import io.stave.engine.common.Worker;
+import io.stave.engine.image.ImageSaver;
+import io.stave.engine.image.TableWriter;
+import io.stave.engine.log.EngineContext;
+import io.stave.engine.merge.BackgroundMerge;
+import io.stave.engine.merge.CatchUp;
+import io.stave.engine.merge.CompressionPolicy;
+import io.stave.engine.merge.InputDeleter;
+import io.stave.engine.merge.MergeInputs;
+import io.stave.engine.merge.Merger;
+import io.stave.engine.merge.Sweeper;
+import io.stave.engine.recovery.KeydirLoad;
+import io.stave.engine.segments.Reclaimer;
+import io.stave.engine.segments.Segment;
+import io.stave.engine.write.Publication;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The components that work on the files next to the writers: sweeps, merges, the keydir image and checkpoints. */
+public final class Maintenance {
+
+    /** The maximum interval between expiry sweeps with the system clock. */
+    private static final long MAX_SWEEP_INTERVAL_MILLIS = TimeUnit.MINUTES.toMillis(1);
+
+    /** The maximum interval with a custom clock, which may jump at any time. */
+    private static final long MAX_CUSTOM_CLOCK_SWEEP_INTERVAL_MILLIS = TimeUnit.SECONDS.toMillis(1);
+
+    public final Merger merger;
+    public final Sweeper sweeper;
+    final BackgroundMerge backgroundMerge;
+    final CatchUp catchUp;
+    final ImageSaver imageSaver;
+    final Checkpoints checkpoints;
+
+    private final Storage storage;
+    private final WritePath writes;
+    private final AtomicLong sealsAndSweeps = new AtomicLong();
+
+    Maintenance(Storage storage, WritePath writes, Options options, Reclaimer reclaimer) {
+        this.storage = storage;
+        this.writes = writes;
+        EngineContext engine = storage.engine;
+        KeydirLoad load = storage.load;
+        Publication publication = storage.publication;
+        long sequenceAtOpen = publication.published();
+        this.sweeper = new Sweeper(engine, writes.keydirUpdater, System::nanoTime);
+        this.imageSaver = new ImageSaver(
+                engine,
+                load,
+                new TableWriter(engine, publication::published, writes::syncAndMark),
+                () -> publication.published() - sequenceAtOpen + writes.keydirUpdater.copies());
+        storage.space.cache(imageSaver::evict);
+        this.checkpoints = new Checkpoints(
+                engine.directory(),
+                storage.manifestEditor,
+                writes.queue,
+                writes.log,
+                writes.sealer,
+                () -> storage.pinnedFiles.pin(publication.published()),
+                storage.liveBlobs,
+                storage.clock,
+                load::await,
+                imageSaver,
+                engine.errorHandler());
+        CompressionPolicy compression = new CompressionPolicy(options, engine);
+        InputDeleter deleter = new InputDeleter(engine, reclaimer, storage.pinnedFiles);
+        MergeInputs inputs = new MergeInputs(engine, deleter, compression);
+        this.merger = new Merger(
+                engine,
+                writes.keydirUpdater,
+                load::await,
+                writes.queue,
+                writes.log,
+                writes.sealer,
+                deleter,
+                inputs,
+                sweeper,
+                writes.controller);
+        this.backgroundMerge = new BackgroundMerge(
+                engine,
+                options,
+                merger,
+                inputs,
+                writes.controller,
+                () -> Math.min(sweep(), compression.recheckNanos()));
+        this.catchUp = new CatchUp(engine, load::await, backgroundMerge, writes.sealer, imageSaver);
+    }
+
+    /** Removes expired keys, and returns the delay until the next sweep in nanoseconds. */
+    private long sweep() {
+        storage.load.awaitInBackground(); // this also holds back merges, since the merge thread sweeps before it plans
+        long next = sweeper.sweep();
+        sealsAndSweeps.incrementAndGet();
+        if (storage.liveBlobs.anyUnreferenced()
+                && !storage.engine.errorHandler().failed()) {
+            // Blobs have expired. The write leader deletes their files after an fsync.
+            writes.queue.force();
+        }
+        if (next == Segment.NO_EXPIRY) {
+            return Worker.UNTIL_WOKEN;
+        }
+        // Cap the delay, because the clock may jump and new values may expire sooner.
+        long longest = storage.clock.guarded() ? MAX_SWEEP_INTERVAL_MILLIS : MAX_CUSTOM_CLOCK_SWEEP_INTERVAL_MILLIS;
+        return TimeUnit.MILLISECONDS.toNanos(pause(next, storage.clock.forDropping(), longest));
+    }
+
+    /** Returns the milliseconds from {@code now} to {@code next}, clamped to [1, {@code longest}]. */
+    public static long pause(long next, long now, long longest) {
+        long latest = now + Math.min(longest, Long.MAX_VALUE - Math.max(0, now));
+        return Math.max(1, Math.min(next, latest) - now);
+    }
+
+    /** Called by the sealer after each segment. */
+    void segmentSealed() {
+        sealsAndSweeps.incrementAndGet();
+        if (!merger.running()) {
+            storage.space.refill();
+        }
+        backgroundMerge.wake();
+    }
+
+    /** Called by the leader when a published group has turned {@code bytes} into garbage. */
+    void addGarbage(long bytes) {
+        backgroundMerge.garbage(bytes);
+        if (writes.keydirUpdater.takeFirstExpires()) {
+            backgroundMerge.wakeToSweep();
+        }
+    }
+
+    /** Changes with every seal, sweep and merge. */
+    long rounds() {
+        return storage.counters.merges.get() + sealsAndSweeps.get();
+    }
+}

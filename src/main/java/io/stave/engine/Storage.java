@@ -1,0 +1,116 @@
+package io.stave.engine;
+
+import io.stave.Options;
+import io.stave.engine.common.Counters;
+import io.stave.engine.common.EngineSettings;
+import io.stave.engine.common.EventDispatcher;
+import io.stave.engine.common.ExpiryClock;
+import io.stave.engine.disk.DiskSpace;
+import io.stave.engine.disk.Reserve;
+import io.stave.engine.disk.SegmentSizing;
+import io.stave.engine.format.compression.ZstdLibrary;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.keydir.KeyDirectory;
+import io.stave.engine.lock.Leadership;
+import io.stave.engine.log.EngineContext;
+import io.stave.engine.read.BlobFiles;
+import io.stave.engine.read.ReadContext;
+import io.stave.engine.read.ReadPath;
+import io.stave.engine.recovery.KeydirLoad;
+import io.stave.engine.recovery.Recovery;
+import io.stave.engine.segments.ChangeRetention;
+import io.stave.engine.segments.HintBuilder;
+import io.stave.engine.segments.LiveBlobs;
+import io.stave.engine.segments.LiveSegments;
+import io.stave.engine.segments.ManifestEditor;
+import io.stave.engine.segments.PinnedFiles;
+import io.stave.engine.write.Publication;
+import java.util.concurrent.ThreadLocalRandom;
+
+/** The state of an open store that all other parts work on: its segments, MANIFEST, keydir and disk space. */
+public final class Storage {
+
+    public final ReadPath reads;
+    public final KeydirLoad load;
+    final KeyDirectory keydir;
+    final LiveSegments segments;
+    final LiveBlobs liveBlobs;
+    final PinnedFiles pinnedFiles;
+    final Publication publication;
+    final ManifestEditor manifestEditor;
+    final DiskSpace space;
+    final ZstdLibrary.Lender zstdLender;
+    final ExpiryClock clock;
+    final Counters counters = new Counters();
+
+    // The same components, as the other parts receive them.
+    final ReadContext reading;
+    final EngineContext engine;
+
+    /** {@code diskFull} is called when an append is rejected for lack of disk space. */
+    Storage(StoreContext context, Reserve reserve, Recovery.Recovered recovered, Runnable diskFull) {
+        Options options = context.options();
+        StoreDirectory directory = context.directory();
+        EventDispatcher events = context.events();
+        long lastSequence = recovered.nextSequence() - 1;
+        this.segments = recovered.segments();
+        this.liveBlobs = recovered.blobs().live();
+        this.load = recovered.load();
+        this.keydir = load.keydir();
+        this.clock = ExpiryClock.of(options.clock());
+        this.pinnedFiles = new PinnedFiles(segments, context.reclaimer());
+        this.publication = new Publication(lastSequence);
+
+        SegmentSizing sizing =
+                new SegmentSizing(segments, options.mergePolicy(), options.segmentLength(), reserve.volumeBytes());
+        this.space = new DiskSpace(directory, segments, sizing, reserve, diskFull, events);
+        this.zstdLender = space::lendLibraryShare;
+        this.manifestEditor = new ManifestEditor(
+                directory,
+                context.errorHandler(),
+                recovered.manifest(),
+                recovered.nextSegmentId(),
+                () -> reserve.shrinkForManifest(segments.list().size() + 1),
+                new ChangeRetention(
+                        options.keepChanges(), clock, recovered.manifest().retention(), lastSequence));
+        manifestEditor.beginEpoch(
+                epochId(context.settings(), recovered.manifest().generation()), lastSequence);
+
+        BlobFiles blobFiles = new BlobFiles(directory, events, false);
+        this.reading = new ReadContext(
+                directory, recovered.hash(), keydir, segments, context.epoch(), clock, events, blobFiles);
+        this.reads = new ReadPath(reading, counters);
+        this.engine = new EngineContext(
+                directory,
+                manifestEditor,
+                segments,
+                recovered.hash(),
+                clock,
+                reads,
+                new Leadership(),
+                new HintBuilder(
+                        directory, recovered.hash(), context.keydirHandle().factory()),
+                space,
+                sizing,
+                context.errorHandler(),
+                counters,
+                events,
+                mapping -> context.reclaimer().retire(mapping::release),
+                context.settings());
+    }
+
+    /**
+     * The id only has to differ between copies of a store, and a {@code SecureRandom} would slow down every open. An
+     * inline store must be reproducible byte for byte, so it derives the id from the store's clock.
+     */
+    private long epochId(EngineSettings settings, long generation) {
+        return settings.inline()
+                ? (generation << 48) ^ clock.now()
+                : ThreadLocalRandom.current().nextLong() ^ System.nanoTime();
+    }
+
+    /** Changes with every get and write. */
+    long calls() {
+        return counters.hits.sum() + counters.misses.sum() + counters.bytesWritten.get();
+    }
+}

@@ -1,0 +1,99 @@
+package io.stave.engine;
+
+import io.stave.Options;
+import io.stave.engine.blob.BlobCommit;
+import io.stave.engine.blob.Blobs;
+import io.stave.engine.blob.ReplacedBlobs;
+import io.stave.engine.common.ChangeSignal;
+import io.stave.engine.disk.MergeController;
+import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.log.ActiveLog;
+import io.stave.engine.log.EngineContext;
+import io.stave.engine.log.HintProducer;
+import io.stave.engine.log.PeriodicSync;
+import io.stave.engine.log.Sealer;
+import io.stave.engine.segments.PinnedFiles;
+import io.stave.engine.write.GroupCommit;
+import io.stave.engine.write.KeydirUpdater;
+import io.stave.engine.write.PublicationListener;
+import io.stave.engine.write.WriteQueue;
+import java.util.function.LongConsumer;
+
+/**
+ * The components that take a write from its caller to the log and the keydir.
+ *
+ * <pre>
+ *   queue ──▶ groupCommit ──append, fsync──▶ log ──rolled──▶ sealer ──▶ hints, MANIFEST
+ *                  └───────publish──▶ keydirUpdater ──▶ keydir, listener
+ * </pre>
+ */
+public final class WritePath {
+
+    public final WriteQueue queue;
+    final ActiveLog log;
+    final Sealer sealer;
+    final PeriodicSync periodicSync;
+    final KeydirUpdater keydirUpdater;
+    final Blobs blobs;
+
+    /** Throttles the writers and paces the merges. */
+    final MergeController controller;
+
+    final ChangeSignal changeSignal = new ChangeSignal();
+    private final PinnedFiles pinnedFiles;
+
+    /**
+     * Creates the write path.
+     *
+     * @param sealed called by the sealer after each segment
+     * @param garbage called by the leader with the bytes that a published group has turned into garbage
+     */
+    WritePath(Storage storage, Options options, PublicationListener listener, Runnable sealed, LongConsumer garbage) {
+        EngineContext engine = storage.engine;
+        this.pinnedFiles = storage.pinnedFiles;
+        HintProducer hints = new HintProducer(engine);
+        this.sealer = new Sealer(engine, hints, sealed);
+        this.log = new ActiveLog(engine, options.segmentLength(), hints, sealer);
+        this.periodicSync = new PeriodicSync(log, this::appendSyncMarker, changeSignal, engine);
+        this.keydirUpdater = new KeydirUpdater(
+                storage.keydir, storage.segments, storage.liveBlobs, storage.publication, listener, hints::supersede);
+        this.controller = new MergeController(
+                storage.segments,
+                engine.sizing(),
+                options.mergePolicy(),
+                engine.settings().clock(),
+                storage::calls);
+        GroupCommit groupCommit = new GroupCommit(
+                engine,
+                log,
+                keydirUpdater,
+                periodicSync,
+                controller,
+                storage.liveBlobs,
+                changeSignal,
+                garbage,
+                this::removeBlob);
+        this.queue = new WriteQueue(
+                engine, groupCommit, log.groupLimit(), options.asyncBytes(), storage.publication.published() + 1);
+        ReplacedBlobs replaced =
+                new ReplacedBlobs(storage.reads, storage.segments, storage.load::isComplete, this::removeBlob);
+        BlobCommit blobCommit = new BlobCommit(storage.reads, queue, storage.clock, replaced);
+        this.blobs = new Blobs(
+                engine.directory(), storage.manifestEditor, storage.space, engine.errorHandler(), blobCommit, options);
+    }
+
+    private void appendSyncMarker() {
+        queue.atBarrier(log::appendSyncMarker);
+    }
+
+    /** Fsyncs the log without holding up writers. */
+    void syncAndMark() {
+        log.force();
+        appendSyncMarker();
+    }
+
+    /** Deletes an unreferenced blob once no snapshot needs it. The write that dropped the reference must be durable. */
+    void removeBlob(BlobReference blob) {
+        pinnedFiles.deleteBlob(blob.length(), () -> blobs.delete(blob.id()));
+    }
+}

@@ -1,9 +1,0 @@
-package io.stave.engine.index;
-
-/**
- * A put or a delete, as the {@link RangeIndex} needs it.
- *
- * @param expiry in epoch milliseconds, or {@link io.stave.engine.format.segment.RecordFormat#NO_EXPIRY}
- */
-@SuppressWarnings("ArrayRecordComponent") // never compared or hashed
-public record KeyChange(byte[] key, boolean tombstone, long expiry, long sequence) {}

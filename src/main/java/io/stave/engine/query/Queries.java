@@ -1,0 +1,126 @@
+package io.stave.engine.query;
+
+import io.stave.Snapshot;
+import io.stave.Stats;
+import io.stave.engine.common.KeydirMemory;
+import io.stave.engine.keydir.Key;
+import io.stave.engine.keydir.Location;
+import io.stave.engine.keydir.TableMemory;
+import io.stave.engine.log.EngineContext;
+import io.stave.engine.log.GroupRecords;
+import io.stave.engine.query.range.LiveKeys;
+import io.stave.engine.query.range.SortedViews;
+import io.stave.engine.query.range.Timeline;
+import io.stave.engine.query.rangeindex.RangeIndex;
+import io.stave.engine.query.size.SpaceSizes;
+import io.stave.engine.query.snapshot.Snapshots;
+import io.stave.engine.read.ReadContext;
+import io.stave.engine.segments.PinnedFiles;
+import io.stave.engine.segments.Reclaimer;
+import io.stave.engine.write.Publication;
+import io.stave.engine.write.PublicationListener;
+import io.stave.internal.Bounds;
+import org.jspecify.annotations.Nullable;
+
+/** The snapshots, range scans and counts of a writable store. Passes each published write on to them. */
+public final class Queries implements PublicationListener {
+
+    private final Snapshots snapshots;
+    private final RangeIndex index;
+    private final SpaceSizes sizes;
+    private final SortedViews views;
+    private final LiveKeys keys;
+
+    /** {@code snapshotBytes} is the memory limit per snapshot. */
+    public Queries(
+            EngineContext store,
+            ReadContext reading,
+            Publication publication,
+            PinnedFiles files,
+            Reclaimer reclaimer,
+            long snapshotBytes) {
+        TableMemory memory = new KeydirMemory(store.directory(), reclaimer::retire);
+        this.snapshots = new Snapshots(store, reading, publication, files, memory, snapshotBytes);
+        this.index = new RangeIndex(
+                publication.lock(), publication::published, store.settings().index());
+        this.sizes = new SpaceSizes(publication.lock(), store.reads(), store.clock(), memory);
+        this.views = new SortedViews(store.reads()::segments, store.directory(), store.settings());
+        Timeline timeline = new Timeline(publication::published, store.clock()::now);
+        this.keys = new LiveKeys(store.reads(), store.events(), timeline, views, index, this::size);
+    }
+
+    public Snapshot snapshot() {
+        return snapshots.open(keys);
+    }
+
+    private long size(Bounds bounds) {
+        return sizes.size(bounds.from(), bounds.to(), this::snapshot);
+    }
+
+    /** The source of the store's own range scans. */
+    public LiveKeys keys() {
+        return keys;
+    }
+
+    public SortedViews views() {
+        return views;
+    }
+
+    public Snapshots snapshots() {
+        return snapshots;
+    }
+
+    public Stats.RangeIndex indexStats() {
+        return new Stats.RangeIndex(index.bytes(), index.limit());
+    }
+
+    public Stats.Sizes sizeStats() {
+        return sizes.stats();
+    }
+
+    /** Ends all snapshots, and frees the range index and the counts. */
+    public void close() {
+        snapshots.close();
+        index.close();
+        sizes.close();
+    }
+
+    @Override
+    public @Nullable Runnable prepare(GroupRecords group) {
+        return snapshots.recorder().overwriting(group);
+    }
+
+    @Override
+    public void publishing(GroupRecords group) {
+        index.publishing(group);
+    }
+
+    @Override
+    public void put(long high, int low, Key key, @Nullable Location replaced, long expiry) {
+        sizes.put(high, low, key, replaced, expiry);
+    }
+
+    @Override
+    public void removed(long high, int low, Key key, Location record) {
+        sizes.removed(high, low, key, record);
+    }
+
+    @Override
+    public void published(GroupRecords group) {
+        index.published(group);
+    }
+
+    @Override
+    public void abandoned() {
+        index.close();
+        sizes.close();
+    }
+
+    @Override
+    public void expiring(long high, int low, Key key, Location record, long sequence) {
+        if (snapshots.anyOpen()) {
+            snapshots.recorder().expiring(high, low, key, record, sequence);
+            index.sweptDuringSnapshot();
+        }
+    }
+}

@@ -1,0 +1,89 @@
+package io.stave.engine.query.range;
+
+import io.stave.Entry;
+import io.stave.engine.read.Extent;
+import io.stave.engine.read.ReadAhead;
+import io.stave.engine.read.ReadPath;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Fetches the records that an entry cursor is about to reach. The window grows with the length of the scan, so a short
+ * scan wastes little, unless {@link ScanLengths} predicts a longer one. Not thread-safe.
+ */
+final class CursorReadAhead {
+
+    /** Up to this many keys, the window doubles. Beyond that, it is a quarter of the keys reached so far. */
+    private static final int MAX_DOUBLED_WINDOW = 32;
+
+    private static final @Nullable Entry[] NONE = {};
+
+    private final RangeSource source;
+    private final ReadAhead reads;
+    private long reached;
+    private long predicted;
+
+    // Cold records.
+    private List<@Nullable Extent> window = List.of();
+    private int next;
+
+    // Cached records of the current leaf.
+    private @Nullable Entry[] early = NONE;
+    private int nextEarly;
+
+    CursorReadAhead(RangeSource source) {
+        this.source = source;
+        this.reads = source.readAhead();
+    }
+
+    /** Returns the entry of the current key, or null if it is absent. */
+    @Nullable
+    Entry entry(CandidateKeys keys) throws IOException {
+        if (reached == 0) {
+            predicted = keys.lengths().start();
+        }
+        keys.lengths().countEntry();
+        if (next == window.size() && nextEarly == early.length && windowSize() > 1) {
+            readAhead(keys);
+        }
+        reached++;
+        Entry entry = nextEarly < early.length ? early[nextEarly] : null;
+        Extent extent = next < window.size() ? window.get(next) : null;
+        skip();
+        if (entry != null && Arrays.equals(entry.key(), keys.key()) && source.accepts(keys, entry)) {
+            return entry;
+        }
+        try {
+            return source.entry(keys, extent); // after a retry the extent may be another key's, which the read ignores
+        } catch (IOException | RuntimeException e) {
+            nextEarly = early.length; // the cursor may continue in another leaf
+            throw e;
+        }
+    }
+
+    private void readAhead(CandidateKeys keys) {
+        if (reads.isWorthwhile()) {
+            window = reads.fetch(keys.peek((int) Math.min(windowSize(), ReadAhead.MAX_KEYS)));
+            next = 0;
+        } else if (keys instanceof IndexedKeys indexed && keys.located() == null) {
+            List<byte[]> coming = keys.peek((int) Math.min(windowSize(), ReadPath.PREFETCH_BATCH));
+            early = keys.isExact() ? reads.read(coming, indexed) : new Entry[reads.warm(coming)];
+            nextEarly = 0;
+        }
+    }
+
+    /** Passes a key that is not read, and so does not make the scan count as longer. */
+    void skip() {
+        next = Math.min(next + 1, window.size());
+        nextEarly = Math.min(nextEarly + 1, early.length);
+    }
+
+    private long windowSize() {
+        if (reached == 0 || reached < predicted) {
+            return predicted - reached;
+        }
+        return Math.max(Math.min(reached + 3, MAX_DOUBLED_WINDOW), reached / 4); // 4, 8, 16, 32, 32, ...
+    }
+}

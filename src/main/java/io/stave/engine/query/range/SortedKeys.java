@@ -1,0 +1,180 @@
+package io.stave.engine.query.range;
+
+import io.stave.CorruptionException;
+import io.stave.engine.format.hint.BadHintException;
+import io.stave.engine.format.hint.SortedHint;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.io.ReadableFile;
+import io.stave.engine.query.range.DeadRanges.Span;
+import io.stave.engine.read.SegmentReplacedException;
+import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.SegmentHint;
+import io.stave.internal.Bounds;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The sorted keys of a set of segments, built on demand and cached. Thread-safe; a call blocks while another sorts the
+ * same segment.
+ *
+ * <p>Scans record the {@link DeadRanges} that they cross, and later scans skip them. A snapshot starts with the ranges
+ * its store knew when it was opened. It passes new ones on to the store but never receives any, because records that
+ * have died since are still live in the snapshot.
+ */
+public final class SortedKeys {
+
+    private final Function<Segment, ReadableFile> files;
+
+    /** The segments that are sorted in memory, by id. */
+    private final Map<Long, SegmentKeys> bySegment = new ConcurrentHashMap<>();
+
+    /** The segments whose hints have failed. The store and each snapshot make their own attempt. */
+    private final Set<Segment> failedHints = ConcurrentHashMap.newKeySet();
+
+    private final SortedViews views;
+    private final ScanWorkspace.Pool workspaces;
+    private final AtomicReference<DeadRanges> dead;
+
+    /** For a snapshot, the sorted keys of its store. */
+    private final @Nullable SortedKeys store;
+
+    /** {@code files} opens segments, which stay open while this object is in use. */
+    SortedKeys(SortedViews views, Function<Segment, ReadableFile> files) {
+        this(views, files, null, DeadRanges.NONE);
+    }
+
+    private SortedKeys(
+            SortedViews views, Function<Segment, ReadableFile> files, @Nullable SortedKeys store, DeadRanges known) {
+        this.views = views;
+        this.files = files;
+        this.store = store;
+        this.workspaces = store == null ? new ScanWorkspace.Pool() : store.workspaces;
+        this.dead = new AtomicReference<>(known);
+    }
+
+    /** Returns a factory of the sorted keys for a snapshot of this store. Must be called at its point in time. */
+    public Supplier<SortedKeys> forSnapshot(Function<Segment, ReadableFile> snapshotFiles) {
+        DeadRanges known = Objects.requireNonNull(dead.get());
+        return () -> new SortedKeys(views, snapshotFiles, this, known);
+    }
+
+    ScanWorkspace takeWorkspace() {
+        return workspaces.take();
+    }
+
+    /**
+     * Merges the keys of all segments of a view.
+     *
+     * @param damaged the names of segments to read only up to their first corrupt record
+     * @throws CorruptionException if corruption in another segment hides some of its keys
+     */
+    @SuppressWarnings("ReferenceEquality")
+    public MergedKeys merge(Supplier<ScanView> current, Bounds bounds, Set<String> damaged) throws IOException {
+        DeadRanges known = Objects.requireNonNull(dead.get()); // before the view is taken: see DeadKeyFilter
+        ScanView view = current.get();
+        long published = damaged.isEmpty() ? view.published() : 0;
+        DeadKeyFilter filter = new DeadKeyFilter(known, bounds, published, view.time(), this::remember);
+        ScanWorkspace scan = workspaces.take();
+        SortedView sortedView = views.current();
+        scan.deferred().reset(sortedView);
+        for (Segment segment : view.segments()) {
+            Bounds rest = filter.start(segment.maxSequence());
+            // A run that starts in a dead range is sought beyond it at once.
+            if (rest != null && !(view.usesHint(segment) && addHint(segment, scan, rest == bounds))) {
+                addRecords(segment, view.length(segment), scan, damaged.contains(segment.name()));
+            }
+        }
+        (store == null ? this : store).evictObsolete();
+        MergedKeys keys = new MergedKeys(this, bounds, scan, filter);
+        boolean stale = scan.deferred().count() < sortedView.runs() / 2;
+        views.missed(Math.max(keys.avoidableSeeks(), stale ? sortedView.runs() : 0));
+        return keys;
+    }
+
+    /** Returns false if the segment has to be sorted in memory instead. */
+    private boolean addHint(Segment segment, ScanWorkspace scan, boolean mayDefer) throws IOException {
+        if (!failedHints.isEmpty() && failedHints.contains(segment)) {
+            return false;
+        }
+        SegmentHint hint = segment.hint();
+        try {
+            SortedHint sorted = hint.sorted();
+            if (sorted != null) {
+                if (!mayDefer || !scan.deferred().add(segment, sorted)) {
+                    scan.addHint(this, segment, sorted);
+                }
+                return true;
+            }
+            if (hint.isReady()) {
+                failedHints.add(segment);
+                keysOf(segment).readUnsorted(hint, segment.length(), scan);
+            }
+        } catch (BadHintException e) {
+            failedHints.add(segment);
+        }
+        return false;
+    }
+
+    private void addRecords(Segment segment, long length, ScanWorkspace scan, boolean evenIfDamaged)
+            throws IOException {
+        if (length <= SegmentHeader.LENGTH) {
+            return;
+        }
+        if (segment.hint().isClosed()) {
+            throw new SegmentReplacedException(segment.name());
+        }
+        SegmentKeys keys = keysOf(segment);
+        if (store != null && segment.state() == Segment.State.ACTIVE) {
+            keys.startFrom(store.keysOf(segment), length, scan);
+        }
+        keys.addTo(scan, length, evenIfDamaged);
+    }
+
+    /**
+     * Reads the segment from now on, unless its hint failed only because it is being replaced. Returns the exception
+     * that makes the cursor restart after its last key.
+     */
+    SegmentReplacedException hintFailed(Segment segment, BadHintException failure) {
+        if (segment.hint().isReady()) {
+            failedHints.add(segment);
+        }
+        return new SegmentReplacedException(segment.name(), failure);
+    }
+
+    private void remember(Span span) {
+        dead.updateAndGet(known -> known.with(span));
+        if (store != null) {
+            store.remember(span);
+        }
+    }
+
+    private SegmentKeys keysOf(Segment segment) {
+        SegmentKeys keys = bySegment.get(segment.id());
+        return keys != null
+                ? keys
+                : bySegment.computeIfAbsent(segment.id(), id -> new SegmentKeys(segment, files.apply(segment)));
+    }
+
+    /** Drops the in-memory runs of segments that have been given a hint or replaced. */
+    private void evictObsolete() {
+        bySegment.values().removeIf(keys -> {
+            SegmentHint hint = keys.segment().hint();
+            return hint.isClosed() || (hint.isReady() && !failedHints.contains(keys.segment()));
+        });
+        if (!failedHints.isEmpty()) {
+            failedHints.removeIf(segment -> segment.hint().isClosed());
+        }
+    }
+
+    /** Drops the in-memory runs. */
+    public void clear() {
+        bySegment.clear();
+    }
+}

@@ -1,0 +1,60 @@
+package io.stave.engine.query.rangeindex;
+
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+
+/**
+ * Decides when a scan may fill leaves. Fills may take a third of the time that scans spend seeking in segments, and the
+ * time that the index saves them. So a range that is scanned once pays little, a hot one is indexed after a few scans,
+ * and a large one faster and faster. Thread-safe; a race only shifts a fill.
+ */
+public final class FillPacer {
+
+    private static final int MISS_SHARE = 3;
+
+    /** A fill that displaces other leaves may gain nothing, so it counts this many times. */
+    private static final int EVICTION_FACTOR = 16;
+
+    /** Limits how long fills can go on at once, for example after a scan that had to sort a segment. */
+    private static final long MAX_CREDIT_NANOS = 500_000;
+
+    private final LongSupplier clock;
+    private final AtomicLong credit = new AtomicLong();
+
+    /** The typical time to the first key of a scan in the segments. */
+    private volatile long missNanos;
+
+    FillPacer(LongSupplier clock) {
+        this.clock = clock;
+    }
+
+    public long now() {
+        return clock.getAsLong();
+    }
+
+    /** Records a seek in the segments that began at {@code start}. */
+    public void missed(long start) {
+        long nanos = Math.min(now() - start, MAX_CREDIT_NANOS);
+        missNanos = missNanos - missNanos / 8 + nanos / 8;
+        earn(1 + nanos / MISS_SHARE);
+    }
+
+    /** Records a scan that began in a leaf. */
+    public void hit() {
+        earn(missNanos);
+    }
+
+    private void earn(long nanos) {
+        if (credit.get() < MAX_CREDIT_NANOS) { // a fully indexed store only reads the counter
+            credit.addAndGet(nanos);
+        }
+    }
+
+    boolean mayFill() {
+        return credit.get() > 0;
+    }
+
+    void filled(long start, boolean evicted) {
+        credit.addAndGet((start - now()) * (evicted ? EVICTION_FACTOR : 1));
+    }
+}

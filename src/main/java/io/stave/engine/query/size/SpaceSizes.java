@@ -1,0 +1,321 @@
+package io.stave.engine.query.size;
+
+import io.stave.Range;
+import io.stave.Snapshot;
+import io.stave.SnapshotOverflowException;
+import io.stave.Stats;
+import io.stave.engine.common.ExpiryClock;
+import io.stave.engine.common.KeyBytes;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.keydir.Fingerprint;
+import io.stave.engine.keydir.Key;
+import io.stave.engine.keydir.Location;
+import io.stave.engine.keydir.TableMemory;
+import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.StackGuard;
+import io.stave.engine.read.ReadPath;
+import io.stave.engine.spi.ExpiryCursor;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The number of keys in each key space whose size has been asked for. The first call counts a snapshot, and from that
+ * snapshot's point on every change of the keydir adjusts the count. A store that never asks pays nothing.
+ */
+public final class SpaceSizes {
+
+    /** A further space displaces a small one without expiring keys, or else is scanned each time. */
+    private static final int MAX_SPACES = 10_000;
+
+    /** A space with up to this many keys is quick to count again. */
+    private static final int MAX_SMALL_KEYS = 100;
+
+    /** The prefix of the whole store. That of a key space is its name and a zero byte. */
+    private static final ByteBuffer WHOLE_STORE = ByteBuffer.allocate(0);
+
+    private final class Counter {
+        final ByteBuffer prefix;
+
+        /**
+         * The keys that had expired by this time are unknown, so the counter is wrong if the clock goes back further.
+         */
+        final long since;
+
+        long permanent;
+
+        ExpiringKeys.@Nullable Space expiring;
+
+        boolean complete;
+        boolean dropped;
+
+        Counter(ByteBuffer prefix, long since) {
+            this.prefix = prefix;
+            this.since = since;
+        }
+
+        void add(long high, int low, long expiry) {
+            if (expiry == RecordFormat.NO_EXPIRY) {
+                permanent++;
+                return;
+            }
+            if (expiring == null) {
+                ExpiringKeys all = expiringKeys == null ? new ExpiringKeys(memory) : expiringKeys;
+                expiringKeys = all;
+                expiring = all.newSpace(since);
+            }
+            expiring.add(high, low, expiry);
+        }
+
+        void remove(long high, int low, Location record) {
+            if (!expires(record)) {
+                permanent--;
+            } else if (expiring != null) {
+                expiring.remove(high, low);
+            }
+        }
+
+        boolean hasExpiringKeys() {
+            return expiring != null && !expiring.isEmpty();
+        }
+
+        boolean isValidAt(long now) {
+            return now >= since && (expiring == null || expiring.reaches(now));
+        }
+
+        long size(long now) {
+            return permanent + (expiring == null ? 0 : expiring.live(now));
+        }
+    }
+
+    private final Mutex lock;
+    private final ReadPath reads;
+    private final ExpiryClock clock;
+    private final TableMemory memory;
+
+    // Guarded by the lock, which writers hold through a field of their own.
+    private final Map<ByteBuffer, Counter> counters = new HashMap<>();
+    private byte[] keyCopy = {};
+    private boolean closed;
+
+    // Written under the lock, so that statistics need not wait for it.
+    private volatile @Nullable ExpiringKeys expiringKeys;
+    private volatile int spaces;
+
+    /** {@code lock} is the publication lock. */
+    public SpaceSizes(Mutex lock, ReadPath reads, ExpiryClock clock, TableMemory memory) {
+        this.lock = lock;
+        this.reads = reads;
+        this.clock = clock;
+        this.memory = memory;
+    }
+
+    /** Returns the number of keys between the bounds, or -1 if they are not those of a key space or the whole store. */
+    public long size(byte[] from, byte @Nullable [] to, Supplier<Snapshot> snapshots) {
+        if (!isSpace(from, to)) {
+            return -1;
+        }
+        ByteBuffer prefix = ByteBuffer.wrap(from);
+        Counter counter;
+        Snapshot snapshot;
+        StackGuard.ensureRoom();
+        lock.lock();
+        try {
+            counter = counters.get(prefix);
+            long now = clock.now();
+            if (counter != null && counter.complete) {
+                if (counter.isValidAt(now)) {
+                    return counter.size(now);
+                }
+                drop(counter);
+            }
+            snapshot = snapshots.get();
+            counter = new Counter(prefix, snapshot.time().toEpochMilli());
+            counter.dropped = closed || counters.containsKey(prefix) || !makeRoom();
+            if (!counter.dropped) {
+                counters.put(prefix, counter);
+                spaces = counters.size();
+            }
+        } finally {
+            lock.unlock();
+        }
+        try (snapshot) {
+            return count(snapshot.prefix(from), counter);
+        } catch (SnapshotOverflowException e) {
+            return -1;
+        }
+    }
+
+    private boolean makeRoom() {
+        if (counters.size() == MAX_SPACES) {
+            counters.values().stream()
+                    .filter(counter -> counter.complete && !counter.hasExpiringKeys())
+                    .filter(counter -> counter.permanent <= MAX_SMALL_KEYS)
+                    .findAny()
+                    .ifPresent(this::drop);
+        }
+        return counters.size() < MAX_SPACES;
+    }
+
+    private static boolean isSpace(byte[] from, byte @Nullable [] to) {
+        if (to == null) {
+            return from.length == 0;
+        }
+        int name = from.length - 1;
+        return name > 0
+                && prefixLength(from, from.length) == from.length
+                && to.length == from.length
+                && to[name] == 1
+                && Arrays.mismatch(from, to) == name;
+    }
+
+    /** Returns the length of the key up to and including its first zero byte, or 0 if it has none. */
+    private static int prefixLength(byte[] key, int length) {
+        for (int i = 0; i < length; i++) {
+            if (key[i] == 0) {
+                return i + 1;
+            }
+        }
+        return 0;
+    }
+
+    private long count(Range range, Counter counter) {
+        long size = 0;
+        long permanent = 0;
+        boolean complete = false;
+        try (Range.Cursor<byte[]> keys = range.keys()) {
+            for (byte[] key : keys) {
+                long expiry = ((ExpiryCursor) keys).expiry();
+                size++;
+                if (expiry == RecordFormat.NO_EXPIRY) {
+                    permanent++;
+                } else {
+                    addScanned(counter, KeyBytes.of(key), expiry);
+                }
+            }
+            complete = true;
+            return size;
+        } finally {
+            finish(counter, permanent, complete);
+        }
+    }
+
+    /** If a write has replaced the record since the snapshot, the key is either known already or does not expire. */
+    private void addScanned(Counter counter, KeyBytes key, long expiry) {
+        Fingerprint fingerprint = reads.fingerprint(key);
+        Location record = new Location();
+        lock.lock();
+        try {
+            if (!counter.dropped
+                    && reads.findWhileOpen(fingerprint.high, fingerprint.low, key, record)
+                    && expires(record)) {
+                change(counter, fingerprint.high, fingerprint.low, null, true, expiry);
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void finish(Counter counter, long permanent, boolean complete) {
+        lock.lock();
+        try {
+            counter.permanent += permanent;
+            counter.complete = complete;
+            if (!complete) {
+                drop(counter);
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private static boolean expires(Location record) {
+        return (record.flags & Location.EXPIRY) != 0;
+    }
+
+    // ---- writers
+
+    /** Called under the lock after a put. {@code replaced} is the key's previous record, if any. */
+    public void put(long high, int low, Key key, @Nullable Location replaced, long expiry) {
+        if (!counters.isEmpty() && (replaced == null || expires(replaced) || expiry != RecordFormat.NO_EXPIRY)) {
+            changed(high, low, key, replaced, true, expiry);
+        }
+    }
+
+    /** Called under the lock after a delete or a sweep has removed a key from the keydir. */
+    public void removed(long high, int low, Key key, Location record) {
+        if (!counters.isEmpty()) {
+            changed(high, low, key, record, false, RecordFormat.NO_EXPIRY);
+        }
+    }
+
+    private void changed(long high, int low, Key key, @Nullable Location previous, boolean present, long expiry) {
+        assert lock.isHeldByCurrentThread();
+        try {
+            keyCopy = keyCopy.length < key.length() ? new byte[key.length()] : keyCopy;
+            key.copyTo(keyCopy);
+            int length = prefixLength(keyCopy, key.length());
+            Counter space = length == 0 ? null : counters.get(ByteBuffer.wrap(keyCopy, 0, length));
+            change(space, high, low, previous, present, expiry);
+            change(counters.get(WHOLE_STORE), high, low, previous, present, expiry);
+        } catch (OutOfMemoryError e) {
+            dropAll();
+        }
+    }
+
+    /** Without memory for an expiry, the counters are dropped, and the write is not affected. */
+    private void change(
+            @Nullable Counter counter, long high, int low, @Nullable Location previous, boolean present, long expiry) {
+        try {
+            if (counter != null && previous != null) {
+                counter.remove(high, low, previous);
+            }
+            if (counter != null && present) {
+                counter.add(high, low, expiry);
+            }
+        } catch (RuntimeException e) {
+            dropAll();
+        }
+    }
+
+    /** The table cannot list the expiries of one space, so all are freed together. That is rare. */
+    private void drop(Counter counter) {
+        if (!counter.dropped && counter.hasExpiringKeys()) {
+            dropAll();
+        } else if (!counter.dropped) {
+            counter.dropped = true;
+            counters.remove(counter.prefix);
+            spaces = counters.size();
+        }
+    }
+
+    private void dropAll() {
+        counters.values().forEach(counter -> counter.dropped = true);
+        counters.clear();
+        spaces = 0;
+        ExpiringKeys all = expiringKeys;
+        expiringKeys = null;
+        if (all != null) {
+            all.close();
+        }
+    }
+
+    public Stats.Sizes stats() {
+        ExpiringKeys all = expiringKeys;
+        return new Stats.Sizes(spaces, all == null ? 0 : all.bytes());
+    }
+
+    /** Frees all counters, and keeps no new ones. */
+    public void close() {
+        lock.lock();
+        try {
+            closed = true;
+            dropAll();
+        } finally {
+            lock.unlock();
+        }
+    }
+}

@@ -1,0 +1,242 @@
+package io.stave.engine.query.snapshot;
+
+import io.stave.CorruptionException;
+import io.stave.FormatVersionException;
+import io.stave.Snapshot;
+import io.stave.Snapshot.Position;
+import io.stave.SnapshotClosedException;
+import io.stave.StoreIOException;
+import io.stave.ValueTooLargeException;
+import io.stave.engine.format.segment.KeyEntry;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.segments.Segment;
+import java.io.IOException;
+import java.lang.ref.Reference;
+import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Scans a snapshot's segments sequentially and returns the records that were live when it was opened. It reads through
+ * file channels instead of mappings, so that a one-off scan does not evict hot data.
+ *
+ * <p>Holds a reference to the snapshot's handle, so that the handle is not reported as leaked while only the cursor is
+ * in use.
+ */
+final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
+
+    private final SnapshotHandle handle;
+    private final OpenSnapshot snapshot;
+    private final Snapshots snapshots;
+    private final boolean hintIsEnough;
+    private final Function<KeyEntry, T> shape;
+    private final byte[] prefix;
+    private final List<SnapshotPoint.Extent> extents;
+    private final VisibilityCheck visibility;
+
+    /** The index of the current extent, or the number of extents at the end. */
+    private int index;
+
+    /** The offset at which to continue in that extent. */
+    private long offset = SegmentHeader.LENGTH;
+
+    private @Nullable SegmentIterator candidates;
+
+    /** The next result and its offset, once {@link #hasNext} has found it. */
+    private @Nullable T found;
+
+    private long foundAt;
+
+    /** Whether the last call encountered damage, and the offset of the next record after it, or 0 if unknown. */
+    private boolean damaged;
+
+    private long afterDamage;
+    private boolean closed;
+
+    /**
+     * Starts a scan.
+     *
+     * @param hintIsEnough whether results can be built from hint entries alone
+     * @param shape converts a record to a result
+     */
+    SnapshotCursor(
+            SnapshotHandle handle,
+            Snapshots snapshots,
+            boolean hintIsEnough,
+            Function<KeyEntry, T> shape,
+            byte[] prefix,
+            Position from) {
+        this.handle = handle;
+        this.snapshot = handle.snapshot();
+        this.snapshots = snapshots;
+        this.hintIsEnough = hintIsEnough;
+        this.shape = shape;
+        this.prefix = prefix.clone();
+        this.extents = snapshot.point().extents();
+        this.visibility = snapshots.visibility(snapshot);
+        if (!from.equals(Position.START)) {
+            seek(from);
+        }
+    }
+
+    private void seek(Position from) {
+        while (index < extents.size() && extents.get(index).segment().id() != from.segmentId()) {
+            index++;
+        }
+        if (from.version() != snapshot.point().sequence()
+                || index == extents.size()
+                || from.offset() < SegmentHeader.LENGTH
+                || from.offset() > extents.get(index).length()) {
+            throw new IllegalArgumentException("the position " + from + " does not belong to the snapshot of version "
+                    + snapshot.point().sequence());
+        }
+        offset = from.offset();
+    }
+
+    @Override
+    public boolean hasNext() {
+        ensureOpen();
+        try {
+            return found != null || advance();
+        } finally {
+            Reference.reachabilityFence(handle);
+        }
+    }
+
+    @Override
+    public T next() {
+        T next = hasNext() ? found : null;
+        if (next == null) {
+            throw new NoSuchElementException("no more elements in the snapshot");
+        }
+        found = null;
+        return next;
+    }
+
+    @Override
+    public Position position() {
+        ensureOpen();
+        long version = snapshot.point().sequence();
+        if (extents.isEmpty()) {
+            return Position.START;
+        }
+        if (index == extents.size()) {
+            SnapshotPoint.Extent last = extents.get(index - 1);
+            return new Position(version, last.segment().id(), last.length());
+        }
+        return new Position(version, extents.get(index).segment().id(), found == null ? offset : foundAt);
+    }
+
+    @Override
+    public long skipDamage() {
+        ensureOpen();
+        if (!damaged) {
+            throw new IllegalStateException("no damage to skip: the previous call did not encounter any");
+        }
+        long from = offset;
+        SnapshotPoint.Extent extent = extents.get(index);
+        offset = afterDamage != 0 ? afterDamage : extent.segment().hint().recordAfter(from, extent.length());
+        damaged = false;
+        closeCandidates();
+        return offset - from;
+    }
+
+    @Override
+    public void close() {
+        if (!closed) {
+            closed = true;
+            closeCandidates();
+        }
+    }
+
+    private void ensureOpen() {
+        snapshot.ensureOpen();
+        if (closed) {
+            throw new SnapshotClosedException();
+        }
+    }
+
+    /** Finds the next result, or returns false at the end. */
+    private boolean advance() {
+        damaged = false;
+        try {
+            while (index < extents.size()) {
+                SnapshotPoint.Extent extent = extents.get(index);
+                if (candidates == null) {
+                    candidates = new SegmentIterator(snapshot, snapshots.directory(), extent, offset, hintIsEnough);
+                }
+                afterDamage = 0;
+                KeyEntry candidate = candidates.next();
+                if (candidate == null) {
+                    closeCandidates();
+                    index++;
+                    offset = SegmentHeader.LENGTH;
+                } else if (consume(candidate, extent.segment())) {
+                    return true;
+                }
+            }
+            return false;
+        } catch (CorruptionException e) {
+            snapshot.ensureOpen();
+            offset = afterDamage == 0 ? e.offset() : offset;
+            damaged = true;
+            throw snapshots.corruption(e);
+        } catch (ValueTooLargeException | StoreIOException | FormatVersionException e) {
+            // The blob of one value cannot be read.
+            snapshot.ensureOpen();
+            damaged = true;
+
+            throw e;
+        } catch (IOException e) {
+            // The snapshot may have been closed meanwhile.
+            snapshot.ensureOpen();
+            throw new StoreIOException(
+                    extents.get(index).segment().name() + ": reading at offset " + offset + " failed: "
+                            + e.getMessage(),
+                    e);
+        } finally {
+            if (found == null) {
+                // The next call retries at the same position.
+                closeCandidates();
+            }
+        }
+    }
+
+    /**
+     * Moves past a record, and returns whether it is part of the result. Records newer than the snapshot never get
+     * here.
+     */
+    private boolean consume(KeyEntry record, Segment segment) {
+        offset = record.offset();
+        long end = offset + record.length();
+        // Any damage found from here on is in a copy of this record or in its blob, so only it has to be skipped.
+        afterDamage = end;
+        boolean included = !record.tombstone()
+                && (record.expiry() == RecordFormat.NO_EXPIRY
+                        || record.expiry() > snapshot.point().time())
+                && record.hasPrefix(prefix)
+                && visibility.isLive(
+                        segment.handle(),
+                        (int) offset,
+                        record.sequence(),
+                        record.buffer(),
+                        record.keyPosition(),
+                        record.keyLength());
+        if (included) {
+            found = shape.apply(record);
+            foundAt = offset;
+        }
+        offset = end;
+        return included;
+    }
+
+    private void closeCandidates() {
+        SegmentIterator open = candidates;
+        if (open != null) {
+            candidates = null;
+            open.close();
+        }
+    }
+}

@@ -1,0 +1,188 @@
+package io.stave.engine.query.snapshot;
+
+import io.stave.BlobReader;
+import io.stave.Entry;
+import io.stave.Range;
+import io.stave.Snapshot;
+import io.stave.SnapshotClosedException;
+import io.stave.engine.format.segment.KeyEntry;
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.lock.StackGuard;
+import io.stave.engine.query.range.RangeSource;
+import io.stave.engine.query.range.StoreRange;
+import io.stave.engine.read.Extent;
+import io.stave.engine.read.ReadAhead;
+import java.lang.ref.Cleaner;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@link Snapshot} that users hold. If it and its cursors become unreachable without being closed, it is closed
+ * automatically and a warning is logged.
+ */
+final class SnapshotHandle implements Snapshot {
+
+    private final Snapshots snapshots;
+    private final OpenSnapshot snapshot;
+    private final Cleanup watch;
+    private final Cleaner.Cleanable cleanable;
+
+    SnapshotHandle(Snapshots snapshots, OpenSnapshot snapshot, @Nullable Throwable opened) {
+        this.snapshots = snapshots;
+        this.snapshot = snapshot;
+        this.watch = new Cleanup(snapshot, snapshots.traces(), opened);
+        this.cleanable = LeakDetector.CLEANER.register(this, watch);
+    }
+
+    /**
+     * Runs the {@link Cleanup} of leaked handles on a JDK thread that starts with the first snapshot. A thread of our
+     * own would keep this class and its class loader alive.
+     */
+    private static final class LeakDetector {
+        static final Cleaner CLEANER = Cleaner.create();
+    }
+
+    /** Runs once, on close or when the unclosed handle is collected. Must not refer to the handle. */
+    private static final class Cleanup implements Runnable {
+        private final OpenSnapshot snapshot;
+        private final OpenTraces traces;
+        private final @Nullable Throwable opened;
+        private volatile boolean closed;
+
+        Cleanup(OpenSnapshot snapshot, OpenTraces traces, @Nullable Throwable opened) {
+            this.snapshot = snapshot;
+            this.traces = traces;
+            this.opened = opened;
+        }
+
+        @Override
+        public void run() {
+            if (!snapshot.end(SnapshotClosedException::new) || closed) {
+                return;
+            }
+            String leak = "a snapshot of version " + snapshot.point().sequence()
+                    + " was never closed and held memory and disk space until now. ";
+            if (opened == null) {
+                traces.missed();
+                snapshot.log()
+                        .warn(leak + "The warnings about later snapshots will show where they were opened.", null);
+            } else {
+                snapshot.log().warn(leak + "The stack trace shows where it was opened.", opened);
+            }
+        }
+    }
+
+    OpenSnapshot snapshot() {
+        return snapshot;
+    }
+
+    @Override
+    public long version() {
+        return snapshot.point().sequence();
+    }
+
+    @Override
+    public Instant time() {
+        return Instant.ofEpochMilli(snapshot.point().time());
+    }
+
+    @Override
+    public Cursor<byte[]> keys(byte[] prefix, Position from) {
+        return cursor(true, KeyEntry::key, prefix, from);
+    }
+
+    @Override
+    public Cursor<Entry> entries(byte[] prefix, Position from) {
+        return cursor(false, record -> snapshot.entry((RecordCursor) record), prefix, from);
+    }
+
+    @Override
+    public byte @Nullable [] get(byte[] key) {
+        return new SnapshotLookup(this, snapshots, key).value();
+    }
+
+    @Override
+    public @Nullable Entry getEntry(byte[] key) {
+        return new SnapshotLookup(this, snapshots, key).entry();
+    }
+
+    @Override
+    public @Nullable BlobReader openReader(byte[] key) {
+        return new SnapshotLookup(this, snapshots, key).reader();
+    }
+
+    @Override
+    public boolean contains(byte[] key) {
+        return new SnapshotLookup(this, snapshots, key).exists(false);
+    }
+
+    /** Cold records are first fetched into the page cache in parallel, which helps unless their keys have changed. */
+    @Override
+    public List<byte @Nullable []> getAll(List<byte[]> keys) {
+        List<byte[]> all = List.copyOf(keys);
+        List<byte @Nullable []> values = new ArrayList<>(all.size());
+        snapshot.ensureOpen();
+        VisibilityCheck visibility = snapshots.visibility(snapshot);
+        ReadAhead.Window window = snapshots.reads().ahead().reading(all);
+        for (int i = 0; i < all.size(); i++) {
+            Extent unused = window.advanceTo(i); // a lookup finds the fetched record in the page cache
+            Entry latest = window.entry(i);
+            values.add(
+                    latest != null && snapshot.point().includes(latest)
+                            ? latest.value()
+                            : new SnapshotLookup(this, snapshots, visibility, all.get(i)).value());
+        }
+        return values;
+    }
+
+    @Override
+    public Range range(byte @Nullable [] from, byte @Nullable [] to) {
+        Range range = StoreRange.between(this::ordered, from, to);
+        snapshot.ensureOpen();
+        return range;
+    }
+
+    @Override
+    public Range prefix(byte[] prefix) {
+        Range range = StoreRange.of(this::ordered, prefix);
+        snapshot.ensureOpen();
+        return range;
+    }
+
+    private RangeSource ordered() {
+        snapshot.ensureOpen();
+        return SnapshotKeys.of(this, snapshots);
+    }
+
+    /** Opens a cursor that converts each record with {@code shape}. */
+    <T> Cursor<T> cursor(boolean hintIsEnough, Function<KeyEntry, T> shape, byte[] prefix, Position from) {
+        snapshot.ensureOpen();
+        return new SnapshotCursor<>(this, snapshots, hintIsEnough, shape, prefix, from);
+    }
+
+    @Override
+    public long pinnedBytes() {
+        snapshot.ensureOpen();
+        return snapshots.pinnedBytes(snapshot);
+    }
+
+    @Override
+    public long undoBytes() {
+        return snapshots.undoBytes(snapshot);
+    }
+
+    @Override
+    public void close() {
+        StackGuard.ensureRoom();
+        watch.closed = true;
+        cleanable.clean();
+    }
+
+    @Override
+    public String toString() {
+        return "Snapshot[version=" + version() + ", time=" + time() + "]";
+    }
+}

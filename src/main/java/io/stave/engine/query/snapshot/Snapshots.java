@@ -1,0 +1,287 @@
+package io.stave.engine.query.snapshot;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.stave.CorruptionException;
+import io.stave.Snapshot;
+import io.stave.Stats;
+import io.stave.StaveException;
+import io.stave.StoreClosedException;
+import io.stave.engine.common.EventDispatcher;
+import io.stave.engine.common.StoreLog;
+import io.stave.engine.common.Worker;
+import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.keydir.FingerprintTable;
+import io.stave.engine.keydir.TableMemory;
+import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.StackGuard;
+import io.stave.engine.log.EngineContext;
+import io.stave.engine.query.range.LiveKeys;
+import io.stave.engine.read.BlobFiles;
+import io.stave.engine.read.ReadContext;
+import io.stave.engine.read.ReadPath;
+import io.stave.engine.read.SegmentFile;
+import io.stave.engine.segments.PinnedFiles;
+import io.stave.engine.segments.Segment;
+import io.stave.engine.write.Publication;
+import io.stave.engine.write.Publication.LogEnd;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The registry of open snapshots. Opens and ends them, and owns their {@link UndoLog}.
+ *
+ * <p><b>Consistency.</b> A snapshot is captured under the {@link Publication} lock, so no write or sweep straddles it,
+ * and it waits for no I/O of a writer. Repointing by a merge needs no lock: the listed segments are either its inputs
+ * or its outputs, and readers recognize a copy by its sequence.
+ */
+public final class Snapshots {
+
+    /** How long a purge stands back for a thread that waits for the publication lock, which is not fair. */
+    private static final long PURGE_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
+
+    private final ReadContext store;
+    private final ReadPath reads;
+    private final Publication publication;
+    private final Mutex lock;
+    private final PinnedFiles files;
+    private final StoreLog logger;
+    private final UndoLog undo;
+    private final UndoRecorder recorder;
+    private final OpenTraces traces = new OpenTraces();
+
+    /** Purges the undo log, and frees the snapshots that a writer has ended. */
+    private final Worker cleaner;
+
+    // Written under the lock, so that statistics need not wait for it.
+    private volatile int openCount;
+    private volatile long oldestOpenedNanos;
+
+    private volatile SegmentSet listed = new SegmentSet(List.of());
+
+    @GuardedBy("lock")
+    private boolean closed;
+
+    /** {@code limit} is the memory limit per snapshot, in bytes. */
+    public Snapshots(
+            EngineContext engine,
+            ReadContext store,
+            Publication publication,
+            PinnedFiles files,
+            TableMemory memory,
+            long limit) {
+        this.store = store;
+        this.reads = engine.reads();
+        this.publication = publication;
+        this.lock = publication.lock();
+        this.files = files;
+        this.logger = new StoreLog(store.directory().path());
+        this.undo = new UndoLog(lock, memory, limit);
+        this.recorder = new UndoRecorder(undo, store, reads);
+        this.cleaner = engine.worker("stave-undo", this::purge);
+    }
+
+    // ---- opening
+
+    /** Opens a snapshot of the current state, even if the store has stopped accepting writes. */
+    public Snapshot open(LiveKeys storeKeys) {
+        StackGuard.ensureRoom();
+        Throwable trace = traces.capture();
+        SegmentSet unused = currentSegments(); // so that it is rarely built under the lock
+        OpenSnapshot snapshot = capture(storeKeys);
+        try {
+            return new SnapshotHandle(this, snapshot, trace);
+        } catch (Throwable e) {
+            // Without a handle, for example after running out of memory, the snapshot would never be closed.
+            end(snapshot, StoreClosedException::new);
+            throw e;
+        }
+    }
+
+    private OpenSnapshot capture(LiveKeys storeKeys) {
+        lock.lock();
+        try {
+            if (closed) {
+                throw new StoreClosedException();
+            }
+            LogEnd end = publication.end();
+            long time = store.clock().now();
+            boolean partlyPublished = end.sequence() > publication.published();
+            OpenSnapshot snapshot = files.hold(serial -> {
+                SnapshotPoint point = new SnapshotPoint(end, time, currentSegments(), partlyPublished, reads.overlay());
+                return new OpenSnapshot(this, serial, point, storeKeys);
+            });
+            try {
+                undo.add(snapshot);
+            } catch (OutOfMemoryError e) {
+                files.release(snapshot);
+                throw e;
+            }
+            recount();
+            return snapshot;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private SegmentSet currentSegments() {
+        List<Segment> current = store.segments().list();
+        SegmentSet set = listed;
+        if (!set.isOf(current)) {
+            set = new SegmentSet(current);
+            listed = set; // a race only costs another set
+        }
+        return set;
+    }
+
+    private void recount() {
+        if (undo.openCount() > 0) {
+            oldestOpenedNanos = undo.snapshot(0).openedNanos();
+        }
+        openCount = undo.openCount();
+    }
+
+    // ---- ending
+
+    /** Ends a snapshot and frees its resources. Returns false if it had already ended. */
+    boolean end(OpenSnapshot snapshot, Supplier<StaveException> why) {
+        FingerprintTable unused;
+        boolean purge;
+        lock.lock();
+        try {
+            if (!snapshot.markEnded(why)) {
+                return false;
+            }
+            unused = undo.remove(snapshot);
+            recount();
+            purge = undo.needsPurge();
+        } finally {
+            lock.unlock();
+        }
+        if (lock.isHeldByCurrentThread()) { // a writer has ended it, and must not close files under the lock
+            cleaner.execute(() -> free(snapshot, unused));
+        } else {
+            free(snapshot, unused);
+        }
+        if (purge) {
+            cleaner.wake();
+        }
+        return true;
+    }
+
+    private void free(OpenSnapshot snapshot, @Nullable FingerprintTable unused) {
+        snapshot.free();
+        if (unused != null) {
+            unused.close();
+        }
+        files.release(snapshot);
+    }
+
+    private long purge() {
+        lock.lock();
+        try {
+            if (!undo.purgeNext()) {
+                return Worker.UNTIL_WOKEN;
+            }
+        } finally {
+            lock.unlock();
+        }
+        return lock.hasQueuedThreads() ? PURGE_PAUSE_NANOS : 0;
+    }
+
+    /** Ends all snapshots and rejects new ones. */
+    public void close() {
+        for (OpenSnapshot newest = closeAndTakeNewest(); newest != null; newest = closeAndTakeNewest()) {
+            end(newest, StoreClosedException::new);
+        }
+        cleaner.close();
+    }
+
+    private @Nullable OpenSnapshot closeAndTakeNewest() {
+        lock.lock();
+        try {
+            closed = true;
+            return undo.openCount() == 0 ? null : undo.snapshot(undo.openCount() - 1);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    // ---- for writers and for the snapshots
+
+    public UndoRecorder recorder() {
+        return recorder;
+    }
+
+    /** Creates the visibility check for one cursor of this snapshot. */
+    VisibilityCheck visibility(OpenSnapshot snapshot) {
+        return new VisibilityCheck(snapshot, undo, store.keydir(), store.segments(), store.hash(), store.epoch());
+    }
+
+    /** Reports corruption found by a cursor. Returns its argument for the caller to throw. */
+    CorruptionException corruption(CorruptionException damage) {
+        return store.events().corruption(damage);
+    }
+
+    /** Returns a file view of a segment, which falls back to {@code replaced} once a merge has replaced the segment. */
+    ReadableFile file(Segment segment, SegmentFile.Replaced replaced) {
+        return new SegmentFile(reads, segment, replaced);
+    }
+
+    StoreLog log() {
+        return logger;
+    }
+
+    OpenTraces traces() {
+        return traces;
+    }
+
+    ReadPath reads() {
+        return reads;
+    }
+
+    EventDispatcher events() {
+        return store.events();
+    }
+
+    BlobFiles blobs() {
+        return store.blobs();
+    }
+
+    StoreDirectory directory() {
+        return store.directory();
+    }
+
+    // ---- statistics
+
+    public Stats.Snapshots stats() {
+        int count = openCount;
+        long oldest = oldestOpenedNanos;
+        return count == 0
+                ? new Stats.Snapshots(0, 0, 0)
+                : new Stats.Snapshots(count, System.nanoTime() - oldest, undo.bytes());
+    }
+
+    public boolean anyOpen() {
+        return openCount > 0;
+    }
+
+    /** The total length of the replaced segments that this snapshot holds, possibly along with others. */
+    long pinnedBytes(OpenSnapshot snapshot) {
+        return files.segmentBytes(snapshot::covers);
+    }
+
+    /** The memory of the undo entries that this snapshot sees, possibly along with others. */
+    long undoBytes(OpenSnapshot snapshot) {
+        StackGuard.ensureRoom();
+        lock.lock();
+        try {
+            snapshot.ensureOpen();
+            return undo.bytes(snapshot);
+        } finally {
+            lock.unlock();
+        }
+    }
+}

@@ -1,5 +1,0 @@
-/** Range scans: one or more sorted runs of keys per segment, and the iterator that merges them. */
-@NullMarked
-package io.stave.engine.range;
-
-import org.jspecify.annotations.NullMarked;

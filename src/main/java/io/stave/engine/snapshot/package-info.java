@@ -1,8 +1,0 @@
-/**
- * Snapshots: point-in-time views that stay readable while writes continue, and their cursors. Start with
- * {@link io.stave.engine.snapshot.Snapshots}.
- */
-@NullMarked
-package io.stave.engine.snapshot;
-
-import org.jspecify.annotations.NullMarked;
