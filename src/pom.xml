@@ -251,6 +251,7 @@
             <systemPropertyVariables>
               <jqwik.tries.default>${jqwik.tries.default}</jqwik.tries.default>
               <stave.crash.seed>${stave.test.seed}</stave.crash.seed>
+              <stave.test.lockOrder>true</stave.test.lockOrder>
               <stave.test.fork>0${surefire.forkNumber}</stave.test.fork>
             </systemPropertyVariables>
             <includes>

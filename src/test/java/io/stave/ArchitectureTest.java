@@ -1,5 +1,10 @@
 package io.stave;
 
+import io.stave.engine.Maintenance;
+import io.stave.engine.lock.Mutex;
+import io.stave.engine.Storage;
+import io.stave.engine.WritePath;
+import java.util.concurrent.locks.ReentrantLock;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
@@ -110,6 +115,23 @@ class ArchitectureTest {
                 .beFreeOfCycles()
                 .ignoreDependency(STAVE, ENGINE)
                 .check(classes);
+    }
+
+    /** Only the classes that wire a store, its statistics and its transactions know what is built on the core. */
+    @Test
+    void coreDependsOnNoQuery() {
+        var builtOnTheCore = resideInAnyPackage(
+                "io.stave.engine", "io.stave.engine.query..", "io.stave.engine.transaction", "io.stave.engine.stats");
+        var coreParts = belongToAnyOf(Storage.class, WritePath.class, Maintenance.class);
+        forbid(
+                ENGINE.and(not(builtOnTheCore)).or(coreParts),
+                resideInAnyPackage("io.stave.engine.query..", "io.stave.engine.transaction"));
+    }
+
+    /** Any other lock would escape the check of the lock order. */
+    @Test
+    void engineCreatesItsExclusiveLocksWithARank() {
+        forbid(ENGINE.and(not(belongToAnyOf(Mutex.class))), belongToAnyOf(ReentrantLock.class));
     }
 
     /** Fault injection replaces {@code engine.io}, and would miss any other file access. */

@@ -1,19 +1,20 @@
 package io.stave.engine;
 
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
 import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.lock.StackGuard;
 import io.stave.engine.segments.Reclaimer;
 import java.io.IOException;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /** Shuts a store down in order: stops background work, syncs and seals the log, and frees all resources. */
 public final class StoreCloser {
 
     private final StoreComponents components;
-    private final ReentrantLock lock = new ReentrantLock();
+    private final Mutex lock = new Mutex(LockRank.CLOSE);
 
     /** Whether all background work has stopped. Guarded by the lock. */
     private boolean stopped;

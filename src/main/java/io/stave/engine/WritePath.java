@@ -71,6 +71,7 @@ public final class WritePath {
                 controller,
                 storage.liveBlobs,
                 changeSignal,
+                storage.load::isComplete,
                 garbage,
                 this::removeBlob);
         this.queue = new WriteQueue(

@@ -1,5 +1,7 @@
 package io.stave.engine.backup;
 
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import io.stave.CheckpointReport;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
@@ -25,7 +27,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReadWriteLock;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -53,7 +54,7 @@ public final class Checkpoints {
     private final ImageSaver imageSaver;
     private final BackgroundErrorHandler errorHandler;
 
-    private final ReentrantLock oneAtATime = new ReentrantLock();
+    private final Mutex oneAtATime = new Mutex(LockRank.JOB);
 
     /** Read-locked by each running checkpoint. */
     private final ReadWriteLock running = new ReentrantReadWriteLock();

@@ -1,5 +1,6 @@
 package io.stave.engine.blob;
 
+import io.stave.engine.lock.LockRank;
 import io.stave.BlobUpload;
 import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
@@ -33,7 +34,7 @@ final class ResumableUpload implements BlobUpload, Blobs.OpenBlob {
     private final BlobOutput output;
     private final UploadJournal journal;
 
-    private final Mutex mutex = new Mutex();
+    private final Mutex mutex = new Mutex(LockRank.JOB_STEP);
 
     // All guarded by the mutex.
     private final TreeMap<Integer, Chunk> chunks;

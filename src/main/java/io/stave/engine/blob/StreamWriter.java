@@ -1,5 +1,6 @@
 package io.stave.engine.blob;
 
+import io.stave.engine.lock.LockRank;
 import io.stave.BlobWriter;
 import io.stave.StoreClosedException;
 import io.stave.engine.blob.BlobCommit.Condition;
@@ -27,7 +28,7 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
     private final BlobTarget target;
     private final int chunkLength;
 
-    private final Mutex mutex = new Mutex();
+    private final Mutex mutex = new Mutex(LockRank.JOB_STEP);
 
     // All guarded by the mutex.
     private ByteBuffer buffer;

@@ -1,5 +1,6 @@
 package io.stave.engine.blob;
 
+import io.stave.engine.lock.LockRank;
 import io.stave.BlobUpload;
 import io.stave.CorruptionException;
 import io.stave.Options;
@@ -40,7 +41,7 @@ final class Uploads {
     /** Finished uploads. Added before they leave {@link #open}, and removed once their journal is deleted. */
     private final Set<Long> over = ConcurrentHashMap.newKeySet();
 
-    private final Mutex mutex = new Mutex();
+    private final Mutex mutex = new Mutex(LockRank.JOB);
 
     Uploads(Blobs blobs, StoreDirectory directory, BlobCommit commit, Options options) {
         this.blobs = blobs;

@@ -1,14 +1,14 @@
 package io.stave.engine.common;
 
+import io.stave.engine.lock.Mutex;
 import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Wakes change feed cursors that are waiting for new writes. With no waiters, signaling costs one volatile read. */
 public final class ChangeSignal {
 
-    private final ReentrantLock lock = new ReentrantLock();
+    private final Mutex lock = new Mutex();
     private final Condition changed = lock.newCondition();
 
     // Written under the lock.

@@ -1,5 +1,7 @@
 package io.stave.engine.common;
 
+import io.stave.engine.lock.LockOrder;
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Interrupts;
 import io.stave.engine.lock.Mutex;
 import java.util.Queue;
@@ -44,7 +46,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
     private volatile boolean woken;
     private volatile boolean keepsThread;
 
-    private final Mutex mutex = new Mutex();
+    private final Mutex mutex = new Mutex(LockRank.WORKER);
 
     // Written under the mutex.
     private volatile long due = UNTIL_WOKEN;
@@ -102,7 +104,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
     /** Like {@link #execute}, and returns whether the worker has a thread. The task is queued either way. */
     public boolean submit(Runnable task) {
         if (scheduler.isInline()) {
-            task.run();
+            runInline(task);
             return true;
         }
         tasks.add(task);
@@ -112,7 +114,9 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
     /** Schedules the duty to run soon, and returns whether the worker has a thread. */
     public boolean wake() {
         if (scheduler.isInline()) {
-            while (duty.getAsLong() == 0) {}
+            runInline(() -> {
+                while (duty.getAsLong() == 0) {}
+            });
             return true;
         }
         boolean running;
@@ -129,6 +133,16 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
         }
         LockSupport.unpark(thread);
         return running;
+    }
+
+    /** The caller's locks do not count, since only simulations run a worker on the calling thread. */
+    private static void runInline(Runnable work) {
+        int[] held = LockOrder.suspend();
+        try {
+            work.run();
+        } finally {
+            LockOrder.resume(held);
+        }
     }
 
     private boolean tryStart() {

@@ -1,5 +1,6 @@
 package io.stave.engine.disk;
 
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
@@ -24,9 +25,9 @@ public final class MergeSpace {
      * Held while files are deleted, so that exact calculations do not count their space twice. It is a separate lock
      * because the next round may start meanwhile. Acquire it before this object's mutex.
      */
-    final Mutex deleting = new Mutex();
+    final Mutex deleting = new Mutex(LockRank.DELETION);
 
-    final Mutex mutex = new Mutex();
+    final Mutex mutex = new Mutex(LockRank.DISK_SPACE);
 
     // Written under the mutex; individual fields may be read without it.
 

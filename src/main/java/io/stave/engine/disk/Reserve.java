@@ -1,5 +1,6 @@
 package io.stave.engine.disk;
 
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.ReadableFile;
@@ -35,7 +36,7 @@ public final class Reserve {
     private final StoreLog logger;
     private final long volume;
 
-    private final Mutex mutex = new Mutex();
+    private final Mutex mutex = new Mutex(LockRank.FILE);
 
     // Guarded by the mutex; the length may also be read without it.
     private volatile long length;

@@ -1,5 +1,7 @@
 package io.stave.engine.image;
 
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
@@ -17,7 +19,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -47,7 +48,7 @@ public final class ImageSaver {
     private final Worker worker;
 
     /** Guards the fields below. Fair, so that a checkpoint gets in between two batches. */
-    private final ReentrantLock saving = new ReentrantLock(true);
+    private final Mutex saving = new Mutex(LockRank.JOB_STEP, true);
 
     private @Nullable SavePolicy policy;
     private long nextSpareTime = System.nanoTime();

@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.io.MemorySlab.Layout;
 import io.stave.engine.lock.Interrupts;
 import io.stave.engine.lock.Mutex;
@@ -46,7 +47,7 @@ final class MemoryFile implements Closeable {
 
     private static final AtomicLong NEXT = new AtomicLong();
 
-    private final Mutex lock = new Mutex();
+    private final Mutex lock = new Mutex(LockRank.MEMORY);
     private final MemoryPool pool = new MemoryPool();
     private final List<Path> directories;
 

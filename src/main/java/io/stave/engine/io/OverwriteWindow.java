@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.io.Closeable;
 import java.io.IOException;
@@ -28,7 +29,7 @@ final class OverwriteWindow implements Closeable {
     private static final boolean FSYNC_COVERS_MAPPINGS =
             System.getProperty("os.name", "").startsWith("Linux");
 
-    private final Mutex lock = new Mutex();
+    private final Mutex lock = new Mutex(LockRank.FILE);
     private final NamedFile file;
     private final PositionalChannel channel;
 

@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import io.stave.engine.lock.LockOrder;
 import io.stave.engine.lock.Interrupts;
 import java.io.Closeable;
 import java.io.IOException;
@@ -41,6 +42,7 @@ final class PositionalChannel implements Closeable {
 
     /** Opens the file at {@code reached}, but reports it as {@code path} in messages. */
     static PositionalChannel open(Path path, Path reached, OpenOption... options) throws IOException {
+        LockOrder.checkIo();
         try {
             // On Windows an executor gets a completion port and a thread per file; null selects the JDK's shared port.
             ExecutorService executor = WindowsFiles.IS_WINDOWS ? null : CALLER_RUNS;
@@ -52,6 +54,7 @@ final class PositionalChannel implements Closeable {
 
     /** Writes all remaining bytes, split into calls that suit the {@link PageCache}. */
     void write(ByteBuffer source, long position) throws IOException {
+        LockOrder.checkIo();
         long at = position;
         boolean block = PageCache.isBlock(at, source.remaining());
         while (source.hasRemaining()) {
@@ -71,6 +74,7 @@ final class PositionalChannel implements Closeable {
 
     /** Reads until the buffer is full or the file ends. */
     int read(ByteBuffer target, long position) throws IOException {
+        LockOrder.checkIo();
         int total = 0;
         while (target.hasRemaining()) {
             int end = step(target, target.remaining());
@@ -157,6 +161,7 @@ final class PositionalChannel implements Closeable {
     }
 
     void truncate(long length) throws IOException {
+        LockOrder.checkIo();
         try {
             channel.truncate(length);
         } catch (IOException e) {
@@ -166,6 +171,7 @@ final class PositionalChannel implements Closeable {
 
     /** Calls fdatasync, or fsync if {@code metadata} is set, as a directory requires. */
     void force(boolean metadata) throws IOException {
+        LockOrder.checkIo();
         try {
             channel.force(metadata);
         } catch (IOException e) {

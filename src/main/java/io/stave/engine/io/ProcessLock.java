@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Interrupts;
 import io.stave.engine.lock.Mutex;
 import java.io.Closeable;
@@ -49,7 +50,7 @@ final class ProcessLock implements Closeable {
     private final PinnedDirectory directory;
     private final String name;
 
-    private final Mutex lock = new Mutex();
+    private final Mutex lock = new Mutex(LockRank.PROCESS);
 
     // Guarded by the lock.
     private AsynchronousFileChannel channel;

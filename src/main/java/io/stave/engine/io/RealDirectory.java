@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import io.stave.engine.lock.LockOrder;
 import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
@@ -445,6 +446,7 @@ public final class RealDirectory implements StoreDirectory {
     }
 
     private <T> T read(String name, PinnedDirectory.PathOperation<T> use) throws IOException {
+        LockOrder.checkIo();
         checkName(name);
         ensureOpen();
         return pinned.use(name, use);
@@ -452,6 +454,7 @@ public final class RealDirectory implements StoreDirectory {
 
     /** Every modification by name goes through here, which checks that the lock, once acquired, is still held. */
     private <T> T change(String name, PinnedDirectory.PathOperation<T> use) throws IOException {
+        LockOrder.checkIo();
         checkName(name);
         keepLock();
         return pinned.use(name, use);

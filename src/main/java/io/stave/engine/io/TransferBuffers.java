@@ -1,9 +1,9 @@
 package io.stave.engine.io;
 
+import io.stave.engine.lock.Mutex;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +30,7 @@ public final class TransferBuffers {
 
     private final int maxBuffers;
     private final IntFunction<ByteBuffer> allocator;
-    private final ReentrantLock lock = new ReentrantLock();
+    private final Mutex lock = new Mutex();
     private final Condition returned = lock.newCondition();
 
     // Guarded by the lock.

@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.io.File;
 import java.io.IOException;
@@ -32,7 +33,7 @@ final class WindowsFiles {
     private static final String MEMORY = "memory-";
     private static final String SUFFIX = ".tmp";
 
-    private final Mutex lock = new Mutex();
+    private final Mutex lock = new Mutex(LockRank.FILE);
     private final Path directory;
 
     /** Files that were renamed aside and could not be deleted yet. Guarded by the lock. */

@@ -1,5 +1,6 @@
 package io.stave.engine.keydir;
 
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.io.UncheckedIOException;
 import java.lang.invoke.MethodHandles;
@@ -44,7 +45,7 @@ final class Stripe {
         }
     }
 
-    final Mutex lock = new Mutex();
+    final Mutex lock;
 
     private final TableMemory memory;
 
@@ -60,6 +61,11 @@ final class Stripe {
     private volatile @Nullable StripeFiller filler;
 
     Stripe(TableMemory memory) {
+        this(memory, LockRank.STRIPE);
+    }
+
+    Stripe(TableMemory memory, LockRank rank) {
+        this.lock = new Mutex(rank);
         this.memory = memory;
     }
 

@@ -1,5 +1,6 @@
 package io.stave.engine.keydir;
 
+import io.stave.engine.lock.LockRank;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Objects;
@@ -179,7 +180,7 @@ public final class StripeFiller {
      */
     public void restore(LongLongConsumer liveBytes) throws IOException {
         Set<WrittenKey> since = new HashSet<>();
-        Stripe draft = new Stripe(memory);
+        Stripe draft = new Stripe(memory, LockRank.DRAFT);
         SlotTable replayed;
         stripe.lock.lock();
         try {

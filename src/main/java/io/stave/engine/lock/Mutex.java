@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Like a monitor, it spins before it parks, and works on a full heap. On Java 17, a plain {@code ReentrantLock} or
  * {@code Condition} can throw {@code OutOfMemoryError}, which would leave the caller's state half changed.
+ *
+ * <p>Each has a {@link LockRank}, which says what may happen while it is held.
  */
 @SuppressWarnings("serial") // never serialized
 public final class Mutex extends ReentrantLock {
@@ -22,29 +24,80 @@ public final class Mutex extends ReentrantLock {
     /** The polling interval of a thread that has no memory to queue. */
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
+    /** About the time that a parked thread needs to wake up. */
+    private static final long HANDOVER_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
+
     /** The threads in {@link #await}. Guarded by this lock. */
     private @Nullable List<Thread> waiters;
 
-    public Mutex() {}
+    private final LockRank rank;
+
+    /** Creates a {@link LockRank#LEAF leaf}: its holder takes no other lock, and does no I/O. */
+    public Mutex() {
+        this(LockRank.LEAF);
+    }
+
+    public Mutex(LockRank rank) {
+        this(rank, false);
+    }
+
+    /** A fair lock goes to the thread that has waited longest, and does not spin. */
+    public Mutex(LockRank rank, boolean fair) {
+        super(fair);
+        this.rank = rank;
+    }
 
     @Override
     public void lock() {
-        if (!tryLock()) {
+        if (LockOrder.CHECKED && !isHeldByCurrentThread()) {
+            LockOrder.checkWait(rank);
+        }
+        if (isFair()) {
+            super.lock();
+        } else if (!super.tryLock()) {
             lockContended();
+        }
+        countHold(1);
+    }
+
+    /** Cannot deadlock, so it may be called out of order. */
+    @Override
+    public boolean tryLock() {
+        boolean locked = super.tryLock();
+        countHold(locked ? 1 : 0);
+        return locked;
+    }
+
+    @Override
+    public void unlock() {
+        super.unlock();
+        countHold(-1);
+    }
+
+    private void countHold(int change) {
+        if (LockOrder.CHECKED) {
+            LockOrder.count(rank, change);
+        }
+    }
+
+    /** Gives parked threads time to take the lock. A loop that locks again at once would starve them. */
+    public void yieldToWaiters() {
+        if (hasQueuedThreads()) {
+            park(HANDOVER_NANOS);
         }
     }
 
     private void lockContended() {
         for (int i = 0; i < SPINS; i++) {
             Thread.onSpinWait();
-            if (!isLocked() && tryLock()) {
+            if (!isLocked() && super.tryLock()) {
                 return;
             }
         }
         try {
             super.lock();
         } catch (OutOfMemoryError e) {
-            while (!tryLock()) {
+            while (!super.tryLock()) {
                 park(POLL_NANOS);
             }
         }

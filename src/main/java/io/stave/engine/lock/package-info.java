@@ -1,4 +1,4 @@
-/** The lock that the engine uses instead of monitors, and waits that ignore interrupts. */
+/** The lock that the engine uses instead of monitors, the order of its locks, and waits that ignore interrupts. */
 @NullMarked
 package io.stave.engine.lock;
 

@@ -1,5 +1,7 @@
 package io.stave.engine.merge;
 
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import io.stave.DiskRoom.Level;
 import io.stave.MergePlan;
 import io.stave.MergeReport;
@@ -34,7 +36,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -77,7 +78,7 @@ public final class Merger {
     private final DiskSpace space;
     private final StoreLog logger;
 
-    private final ReentrantLock merging = new ReentrantLock();
+    private final Mutex merging = new Mutex(LockRank.JOB);
     private volatile boolean closed;
 
     public Merger(

@@ -1,5 +1,7 @@
 package io.stave.engine.merge;
 
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.engine.common.StoreLog;
@@ -16,7 +18,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +53,7 @@ public final class Sweeper {
     private final KeydirUpdater keydirUpdater;
     private final LongSupplier nanos;
 
-    private final ReentrantLock sweeping = new ReentrantLock();
+    private final Mutex sweeping = new Mutex(LockRank.JOB_STEP);
     private volatile boolean closed;
 
     // When the last sweep of unsealed segments ended, and the pause before the next. Guarded by the lock.

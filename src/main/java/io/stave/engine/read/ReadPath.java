@@ -1,5 +1,6 @@
 package io.stave.engine.read;
 
+import io.stave.engine.lock.LockOrder;
 import io.stave.StoreClosedException;
 import io.stave.engine.common.Counters;
 import io.stave.engine.common.KeyBytes;
@@ -157,6 +158,7 @@ public final class ReadPath {
      * @throws IOException if the file cannot be read
      */
     public int copy(Segment segment, ByteBuffer target, long position) throws IOException {
+        LockOrder.checkIo();
         int slot = epoch.enter();
         try {
             if (!view().segments.isUnreplaced(segment)) {
@@ -183,6 +185,7 @@ public final class ReadPath {
      * call this first, inside the reader epoch.
      */
     public void loadIfCold(Segment segment, int offset, int length) {
+        LockOrder.checkIo();
         assert ReaderEpoch.isEntered();
         Mapping mapping = segment.mapping();
         if (cold.isCold(mapping, offset, length)) {

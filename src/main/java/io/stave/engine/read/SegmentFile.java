@@ -1,11 +1,12 @@
 package io.stave.engine.read;
 
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +18,7 @@ public final class SegmentFile implements ReadableFile {
     private final ReadPath reads;
     private final Segment segment;
     private final Replaced replaced;
-    private final ReentrantLock lock = new ReentrantLock();
+    private final Mutex lock = new Mutex(LockRank.SEGMENT);
     private volatile @Nullable ReadableFile fallback;
 
     /** Opens a segment that a merge has replaced, or throws. */

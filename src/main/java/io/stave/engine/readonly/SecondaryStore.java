@@ -1,5 +1,7 @@
 package io.stave.engine.readonly;
 
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import io.stave.CorruptionException;
 import io.stave.Options;
 import io.stave.RecoveryProgress.Phase;
@@ -40,7 +42,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * A read-only store that follows a live writer, like a RocksDB secondary instance. It exposes a succession of
@@ -81,7 +82,7 @@ public final class SecondaryStore {
     private final BlobFiles blobFiles;
     private final EngineSettings settings;
 
-    private final ReentrantLock refreshLock = new ReentrantLock();
+    private final Mutex refreshLock = new Mutex(LockRank.JOB);
     private volatile SecondaryView view;
 
     /** The view contains every change after this version. Raised before the view is published. */

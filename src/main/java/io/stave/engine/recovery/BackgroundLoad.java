@@ -1,5 +1,6 @@
 package io.stave.engine.recovery;
 
+import io.stave.engine.lock.LockRank;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.StoreIOException;
@@ -32,7 +33,7 @@ final class BackgroundLoad {
     /** In inline mode, the load until it starts. The first caller that waits runs it. */
     private final AtomicReference<@Nullable Runnable> unstarted = new AtomicReference<>();
 
-    private final Mutex mutex = new Mutex();
+    private final Mutex mutex = new Mutex(LockRank.WORKER);
 
     // Guarded by the mutex.
     private @Nullable StaveException failure;

@@ -1,5 +1,7 @@
 package io.stave.engine.recovery;
 
+import java.util.HashMap;
+import java.util.Map;
 import io.stave.CorruptionException;
 import io.stave.StoreIOException;
 import io.stave.engine.common.StoreLog;
@@ -74,8 +76,8 @@ public final class BlobInventory {
      */
     public List<Long> reconcile() throws IOException {
         if (!files.isEmpty() || !journals.isEmpty()) {
-            RecordReader reader = new RecordReader();
-            keydir.forEach(Location.BLOB, location -> markReferenced(location, reader));
+            Map<Long, Reference> references = readReferences();
+            keydir.forEach(Location.BLOB, location -> markReferenced(location, references));
             cleanUpUploads();
         }
         return files.stream().filter(id -> allKnown && !referenced.contains(id)).toList();
@@ -95,19 +97,44 @@ public final class BlobInventory {
         id.ifPresent(ids::add);
     }
 
+    private record Reference(BlobReference blob, long expiry) {}
+
+    /** Reads the records between two passes over the keydir, because writers wait while it visits their stripe. */
+    private Map<Long, Reference> readReferences() {
+        List<Location> locations = new ArrayList<>();
+        keydir.forEach(Location.BLOB, location -> {
+            Location copy = new Location();
+            copy.set(location.segment, Location.pack(location.offset, location.length, location.flags));
+            locations.add(copy);
+        });
+        RecordReader reader = new RecordReader();
+        Map<Long, Reference> references = new HashMap<>();
+        for (Location location : locations) {
+            BlobReference blob = reference(location, reader);
+            if (blob != null) {
+                references.put(position(location), new Reference(blob, reader.expiry()));
+            }
+        }
+        return references;
+    }
+
+    private static long position(Location location) {
+        return (long) location.segment << Integer.SIZE | location.offset;
+    }
+
     /** The entry cannot change during the visit, so a later overwrite will find its blob in {@link #live}. */
-    private void markReferenced(Location location, RecordReader reader) {
+    private void markReferenced(Location location, Map<Long, Reference> references) {
         BlobReference written = live.at(location);
         if (written != null) {
             referenced.add(written.id()); // setExpiry writes a new record for an old blob
             return;
         }
-        BlobReference blob = reference(location, reader);
-        if (blob == null) {
+        Reference read = references.get(position(location));
+        if (read == null) {
             allKnown = false;
         } else {
-            live.add(location.segment, location.offset, blob, reader.expiry());
-            referenced.add(blob.id());
+            live.add(location.segment, location.offset, read.blob, read.expiry);
+            referenced.add(read.blob.id());
         }
     }
 

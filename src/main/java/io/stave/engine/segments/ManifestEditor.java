@@ -1,5 +1,6 @@
 package io.stave.engine.segments;
 
+import io.stave.engine.lock.LockRank;
 import io.stave.StaveException;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.Failures;
@@ -47,7 +48,7 @@ public final class ManifestEditor {
     private final BooleanSupplier makeRoom;
     private final ChangeRetention retention;
 
-    private final Mutex mutex = new Mutex();
+    private final Mutex mutex = new Mutex(LockRank.MANIFEST);
 
     // Guarded by the mutex.
     private Manifest manifest;

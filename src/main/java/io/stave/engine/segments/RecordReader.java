@@ -1,5 +1,6 @@
 package io.stave.engine.segments;
 
+import io.stave.engine.lock.LockOrder;
 import io.stave.CorruptionException;
 import io.stave.KeyCollisionException;
 import io.stave.StoreIOException;
@@ -202,6 +203,7 @@ public final class RecordReader {
     }
 
     private ByteBuffer source(Segment segment, int offset, int length, byte @Nullable [] fetched) {
+        LockOrder.checkIo();
         if (fetched != null && length >= RecordFormat.HEADER_LENGTH) {
             start = 0;
             return ByteBuffer.wrap(fetched);

@@ -1,5 +1,7 @@
 package io.stave.engine.segments;
 
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.format.segment.Digest;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
@@ -15,7 +17,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.concurrent.Executor;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +59,7 @@ public final class SegmentAppender implements Closeable {
     private long marked;
 
     // Written under {@code forceLock}.
-    private final ReentrantLock forceLock = new ReentrantLock();
+    private final Mutex forceLock = new Mutex(LockRank.SEGMENT);
     private volatile long forced = SegmentHeader.LENGTH;
     private volatile int forces;
     private long writtenBack;

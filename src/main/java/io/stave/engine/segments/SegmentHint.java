@@ -1,5 +1,6 @@
 package io.stave.engine.segments;
 
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.hint.HintReader;
@@ -47,7 +48,7 @@ public final class SegmentHint {
     private final StoreDirectory directory;
     private final Segment segment;
     private final AtomicLong pendingBytes = new AtomicLong();
-    private final Mutex mutex = new Mutex();
+    private final Mutex mutex = new Mutex(LockRank.SEGMENT);
     private volatile State state = State.UNSEALED;
     private volatile @Nullable SortedHint sorted;
 

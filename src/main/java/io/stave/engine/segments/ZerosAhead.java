@@ -1,5 +1,6 @@
 package io.stave.engine.segments;
 
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.io.PageCache;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.lock.Mutex;
@@ -80,7 +81,7 @@ final class ZerosAhead {
     private final class Block {
         final long from;
         final long until;
-        private final Mutex mutex = new Mutex();
+        private final Mutex mutex = new Mutex(LockRank.SEGMENT);
         private boolean started;
         private boolean written;
 

@@ -1,5 +1,6 @@
 package io.stave.engine.write;
 
+import java.util.function.BooleanSupplier;
 import io.stave.StaveException;
 import io.stave.StoreFailedException;
 import io.stave.StoreIOException;
@@ -40,6 +41,7 @@ public final class GroupCommit {
     private final ChangeSignal changeSignal;
     private final PeriodicSync periodicSync;
     private final MergeController controller;
+    private final BooleanSupplier keydirLoaded;
     private final LongConsumer garbage;
     private final LiveBlobs blobs;
     private final Consumer<BlobReference> blobRemoval;
@@ -66,6 +68,7 @@ public final class GroupCommit {
             MergeController controller,
             LiveBlobs blobs,
             ChangeSignal changeSignal,
+            BooleanSupplier keydirLoaded,
             LongConsumer garbage,
             Consumer<BlobReference> blobRemoval) {
         this.log = log;
@@ -78,6 +81,7 @@ public final class GroupCommit {
         this.changeSignal = changeSignal;
         this.periodicSync = periodicSync;
         this.controller = controller;
+        this.keydirLoaded = keydirLoaded;
         this.garbage = garbage;
         this.blobs = blobs;
         this.blobRemoval = blobRemoval;
@@ -120,10 +124,16 @@ public final class GroupCommit {
         }
     }
 
-    /** Throws if the request contains puts and there is no disk space for them. */
-    void checkRoom(WriteRequest request) {
-        if (!request.onlyDeletes()) {
-            log.checkPut(request.bytes());
+    /** Returns the failure for a request that contains puts if there is no disk space for them, or else null. */
+    @Nullable
+    StaveException checkRoom(WriteRequest request) {
+        try {
+            if (!request.onlyDeletes()) {
+                log.checkPut(request.bytes());
+            }
+            return null;
+        } catch (StaveException e) {
+            return e;
         }
     }
 
@@ -141,6 +151,9 @@ public final class GroupCommit {
                 log.force();
                 group.forceNanos = System.nanoTime() - start;
             }
+            if (!keydirLoaded.getAsBoolean()) {
+                loadSlots(records);
+            }
             NoInline.run(() -> publish(records, segment));
             garbage.accept(keydirUpdater.takeGarbage());
             if (force) {
@@ -157,6 +170,13 @@ public final class GroupCommit {
             log.force();
             releaseBlobs();
             changeSignal.changed();
+        }
+    }
+
+    /** A keydir that is still loading looks keys up in its image. That must not read the disk under the lock. */
+    private void loadSlots(GroupRecords group) {
+        for (int i = 0; i < group.count(); i++) {
+            boolean unused = reads.findPublished(group.high(i), group.low(i), group.key(i), present);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.stave.engine.write;
 
+import io.stave.engine.lock.LockRank;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.segments.Segment;
@@ -16,7 +17,7 @@ public final class Publication {
     /** A position in the log. Before the first write since the open, it is in no segment, and the id is -1. */
     public record LogEnd(long sequence, long segmentId, long length) {}
 
-    private final Mutex lock = new Mutex();
+    private final Mutex lock = new Mutex(LockRank.PUBLICATION);
 
     /** Written under the lock. */
     private volatile long published;

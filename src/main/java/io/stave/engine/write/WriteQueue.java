@@ -1,5 +1,6 @@
 package io.stave.engine.write;
 
+import io.stave.engine.lock.LockRank;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.Durability;
 import io.stave.Overflow;
@@ -37,8 +38,7 @@ import org.jspecify.annotations.Nullable;
  * no waiting thread, so the {@code stave-commit} worker leads it.
  *
  * <p><b>Locking.</b> The lock guards the annotated fields, the {@link GroupQueue} and its groups. It is held to
- * evaluate conditions and to copy records in or out ({@link PendingWrites}), never to append or fsync. It may cover a
- * query of the free space. Once a group is taken its records are immutable, so the leader reads them without the lock
+ * evaluate conditions and to copy records in or out ({@link PendingWrites}), never for I/O. Once a group is taken its records are immutable, so the leader reads them without the lock
  * while other threads evaluate conditions against them. Leader-only state in {@link GroupCommit}, {@link ActiveLog} and
  * {@link KeydirUpdater} needs no lock of its own: leadership changes hands under this lock, so each leader sees its
  * predecessor's writes.
@@ -65,7 +65,7 @@ public final class WriteQueue {
     private final Leadership leadership;
     private final PendingWrites pending;
 
-    private final Mutex lock = new Mutex();
+    private final Mutex lock = new Mutex(LockRank.WRITE_QUEUE);
     private final Condition idle = lock.newCondition();
 
     @GuardedBy("lock")
@@ -192,6 +192,7 @@ public final class WriteQueue {
         completer.ensureProgress(); // before the write joins a group
         if (request.isLarge()) {
             // Block or reject before allocating memory for the copy.
+            request.noRoom = groupCommit.checkRoom(request);
             lock.lock();
             try {
                 awaitAsyncRoom(request, overflow);
@@ -314,6 +315,7 @@ public final class WriteQueue {
             request.copyTo(spare == null ? new GroupRecords() : spare);
         }
         request.prepare(conditions);
+        request.noRoom = groupCommit.checkRoom(request);
     }
 
     // ---- under the lock ----
@@ -342,7 +344,9 @@ public final class WriteQueue {
     @GuardedBy("lock")
     private void ensureRoom(WriteRequest request) {
         ensureOpen();
-        groupCommit.checkRoom(request);
+        if (request.noRoom != null) {
+            throw request.noRoom;
+        }
     }
 
     @GuardedBy("lock")

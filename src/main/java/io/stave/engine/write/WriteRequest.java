@@ -1,5 +1,6 @@
 package io.stave.engine.write;
 
+import io.stave.StaveException;
 import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.Durability;
@@ -60,6 +61,10 @@ public final class WriteRequest {
     private boolean isBatch;
 
     private boolean onlyDeletes = true;
+
+    /** Why the disk cannot take the request, or null. Set before the lock is taken. */
+    @Nullable
+    StaveException noRoom;
 
     /** The records of a large request. */
     private @Nullable GroupRecords copied;

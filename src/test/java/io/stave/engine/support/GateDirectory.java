@@ -1,5 +1,6 @@
 package io.stave.engine.support;
 
+import io.stave.engine.lock.LockOrder;
 import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
@@ -171,8 +172,16 @@ public final class GateDirectory implements StoreDirectory {
         counts.computeIfAbsent(act, key -> new ConcurrentHashMap<>())
                 .computeIfAbsent(name, key -> new AtomicInteger())
                 .incrementAndGet();
-        for (Rule rule : rules) {
-            rule.before(act, name, position, length);
+        if (!name.isEmpty() && act != FileOp.RELEASE) { // the others concern only memory
+            LockOrder.checkIo();
+        }
+        int[] held = LockOrder.suspend(); // a rule may play another thread
+        try {
+            for (Rule rule : rules) {
+                rule.before(act, name, position, length);
+            }
+        } finally {
+            LockOrder.resume(held);
         }
     }
 

@@ -1,5 +1,7 @@
 package io.stave.engine.format.compression;
 
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import com.github.luben.zstd.util.Native;
 import io.stave.CompressionUnavailableException;
 import io.stave.engine.io.NoSpaceException;
@@ -12,7 +14,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.zip.DataFormatException;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +36,7 @@ public final class ZstdLibrary {
     /** Open stores that may have room for the library, which is shared by the process. Each is asked once. */
     private static final Queue<Lender> LENDERS = new ConcurrentLinkedQueue<>();
 
-    private static final ReentrantLock LOCK = new ReentrantLock();
+    private static final Mutex LOCK = new Mutex(LockRank.DISK_SPACE);
 
     private static volatile boolean verified;
 

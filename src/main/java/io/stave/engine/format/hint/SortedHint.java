@@ -1,5 +1,6 @@
 package io.stave.engine.format.hint;
 
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.io.ColdReader;
 import io.stave.engine.io.MappedCopy;
 import io.stave.engine.io.Mapping;
@@ -51,7 +52,7 @@ public final class SortedHint implements AutoCloseable {
     /** The outlines by fence. Null if there was no memory for them, so that every seek verifies a whole block. */
     private final @Nullable ByteBuffer table;
 
-    private final Mutex mutex = new Mutex();
+    private final Mutex mutex = new Mutex(LockRank.FILE);
 
     private SortedHint(HintReader reader, HintIndex index, Mapping file, StoreDirectory memory) {
         this.name = reader.fileName();

@@ -1,5 +1,6 @@
 package io.stave.engine.keydir.chronicle;
 
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.keydir.RecordOrder;
@@ -14,7 +15,7 @@ final class ChronicleShard {
     /** The maximum number of times that a prematurely full map is doubled before the operation fails. */
     private static final int MAX_DOUBLINGS = 16;
 
-    private final Mutex lock = new Mutex();
+    private final Mutex lock = new Mutex(LockRank.STRIPE);
     private final MapAllocator maps;
 
     // Written under the lock, read without it.

@@ -1,5 +1,6 @@
 package io.stave.engine.keydir.chronicle;
 
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -11,7 +12,7 @@ final class MapAllocator {
 
     private final Consumer<Runnable> retire;
 
-    private final Mutex mutex = new Mutex();
+    private final Mutex mutex = new Mutex(LockRank.DRAFT);
 
     // Guarded by the mutex.
     private final Set<OffHeapMap> open = Collections.newSetFromMap(new IdentityHashMap<>());

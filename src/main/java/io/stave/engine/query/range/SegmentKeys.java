@@ -1,5 +1,7 @@
 package io.stave.engine.query.range;
 
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import io.stave.CorruptionException;
 import io.stave.engine.format.hint.HintSorter;
 import io.stave.engine.format.segment.RecordCursor;
@@ -12,7 +14,6 @@ import io.stave.engine.segments.SegmentHint;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,14 +30,15 @@ final class SegmentKeys {
 
     private final Segment segment;
     private final ReadableFile file;
-    private final ReentrantLock lock = new ReentrantLock();
+    private final Mutex lock;
 
     // Guarded by the lock.
     private final List<SortedRecords> runs = new ArrayList<>();
     private long end = SegmentHeader.LENGTH;
     private @Nullable CorruptionException damage;
 
-    SegmentKeys(Segment segment, ReadableFile file) {
+    SegmentKeys(Segment segment, ReadableFile file, boolean ofSnapshot) {
+        this.lock = new Mutex(ofSnapshot ? LockRank.SNAPSHOT_SORT : LockRank.SORT);
         this.segment = segment;
         this.file = file;
     }

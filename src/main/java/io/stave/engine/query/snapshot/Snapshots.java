@@ -26,7 +26,6 @@ import io.stave.engine.segments.Segment;
 import io.stave.engine.write.Publication;
 import io.stave.engine.write.Publication.LogEnd;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -38,9 +37,6 @@ import org.jspecify.annotations.Nullable;
  * or its outputs, and readers recognize a copy by its sequence.
  */
 public final class Snapshots {
-
-    /** How long a purge stands back for a thread that waits for the publication lock, which is not fair. */
-    private static final long PURGE_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
 
     private final ReadContext store;
     private final ReadPath reads;
@@ -188,7 +184,8 @@ public final class Snapshots {
         } finally {
             lock.unlock();
         }
-        return lock.hasQueuedThreads() ? PURGE_PAUSE_NANOS : 0;
+        lock.yieldToWaiters();
+        return 0;
     }
 
     /** Ends all snapshots and rejects new ones. */
