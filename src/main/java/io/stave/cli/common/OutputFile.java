@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A file that a command writes. The content goes to a temporary file, which replaces the target in {@link #commit}, so
  * a failure leaves the target as it was. Pipes, devices and file descriptors are written directly.
+ *
+ * <p>No user gains access to the target or its new content. If the temporary file cannot be given the target's owner,
+ * mode and ACL, it stays private, and the target is overwritten in place.
  */
 public final class OutputFile implements Closeable {
 
@@ -120,7 +123,21 @@ public final class OutputFile implements Closeable {
         return null;
     }
 
+    /** Creates an empty file that no user can read who cannot read the target. */
     private static Path createTemporary(Path target) throws IOException {
+        Path file = createSibling(target);
+        if (file != null
+                && (AccessLists.MASKED_BY_MODE || !Files.exists(target) || AccessLists.areSame(file, target))) {
+            return file;
+        }
+        if (file != null) {
+            Files.delete(file);
+        }
+        return Files.createTempFile("stave-", ".tmp");
+    }
+
+    /** Returns null if the target exists in a read-only directory. */
+    private static @Nullable Path createSibling(Path target) throws IOException {
         Path sibling = target.resolveSibling(".stave-" + UUID.randomUUID() + ".tmp");
         boolean exists = Files.exists(target);
         try {
@@ -131,7 +148,7 @@ public final class OutputFile implements Closeable {
                     : Files.createFile(sibling);
         } catch (FileSystemException e) {
             if (exists && !Files.isWritable(target.toAbsolutePath().resolveSibling("."))) {
-                return Files.createTempFile("stave-", ".tmp");
+                return null;
             }
             // The user knows only the target's name.
             throw e instanceof AccessDeniedException
@@ -157,10 +174,19 @@ public final class OutputFile implements Closeable {
 
     /** Fsyncs the content, and makes it the target's. */
     public void commit() throws IOException {
-        Path unused = commitWithSuffix("");
+        out.close();
+        if (temporary != null) {
+            DurableFiles.sync(temporary);
+            if (!copyAccess(temporary) || !rename(temporary, target)) {
+                overwrite(temporary);
+            }
+        }
     }
 
-    /** Like {@link #commit}, but appends a suffix to the target's name. Returns the resulting path. */
+    /**
+     * Leaves the target as it is, and puts the content next to it, under its name plus a suffix. That file is as
+     * private as the temporary one. Returns its path.
+     */
     public Path commitWithSuffix(String suffix) throws IOException {
         out.close();
         if (temporary == null) {
@@ -168,30 +194,45 @@ public final class OutputFile implements Closeable {
         }
         Path destination = target.resolveSibling(target.getFileName() + suffix);
         DurableFiles.sync(temporary);
-        if (!copyAttributes(temporary) || !rename(temporary, destination)) {
-            overwrite(temporary, destination);
-        }
-        return destination;
+        return isSibling(temporary) && rename(temporary, destination) ? destination : keep(temporary, suffix);
     }
 
-    /** This can fail after the old content is gone, so the new content is then kept. */
-    private static void overwrite(Path from, Path to) throws IOException {
+    private boolean isSibling(Path file) {
+        return file.resolveSibling(target.getFileName()).equals(target);
+    }
+
+    /** Saves a temporary file from deletion. */
+    private static Path keep(Path temporary, String suffix) throws IOException {
+        return Files.move(temporary, temporary.resolveSibling(temporary.getFileName() + suffix));
+    }
+
+    /** This can fail or be interrupted after the old content is gone, so the new content is kept until the end. */
+    private void overwrite(Path from) throws IOException {
+        Path kept = keep(from, ".complete");
         try {
-            try (InputStream in = Files.newInputStream(from);
-                    OutputStream inPlace = Files.newOutputStream(to)) {
+            try (InputStream in = Files.newInputStream(kept);
+                    OutputStream inPlace = Files.newOutputStream(target)) {
                 long unused = in.transferTo(inPlace);
             }
-            DurableFiles.sync(to);
+            DurableFiles.sync(target);
         } catch (IOException e) {
-            Path kept = Files.move(from, from.resolveSibling(from.getFileName() + ".complete"));
-            throw new IOException("cannot write " + to + " (" + e.getMessage() + "); its new content is in " + kept, e);
+            throw new IOException(
+                    "cannot write " + target + " (" + e.getMessage() + "); its new content is in " + kept, e);
         }
+        Files.delete(kept);
     }
 
     /** Returns false if a replacement would change who may access the target. */
-    private boolean copyAttributes(Path to) throws IOException {
+    private boolean copyAccess(Path to) throws IOException {
+        if (!Files.exists(target)) {
+            return true;
+        }
+        // Another directory may let in users that the target's keeps out.
+        if (!isSibling(to) || !AccessLists.areSame(to, target)) {
+            return false;
+        }
         PosixFileAttributeView view = Files.getFileAttributeView(to, PosixFileAttributeView.class);
-        if (view == null || !Files.exists(target)) {
+        if (view == null) {
             return true;
         }
         PosixFileAttributes wanted = Files.readAttributes(target, PosixFileAttributes.class);
