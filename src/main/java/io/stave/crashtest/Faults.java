@@ -81,7 +81,8 @@ record Faults(
         List<Rule> rules = new ArrayList<>();
         for (String name : names) {
             try (InputStream in = Objects.requireNonNull(Faults.class.getResourceAsStream(name), name)) {
-                rules.addAll(Rule.parse(Path.of(name), new String(in.readAllBytes(), UTF_8)));
+                Rule.parse(Path.of(name), new String(in.readAllBytes(), UTF_8))
+                        .forEach(rule -> rules.add(StoreScope.restrict(rule)));
             }
         }
         return rules;

@@ -98,12 +98,6 @@ final class Recorder {
         return recorder;
     }
 
-    /** Whether the store in this directory is being recorded. The workload may open others. */
-    static boolean records(Path store) {
-        Recorder recorder = installed;
-        return recorder != null && recorder.store.equals(store);
-    }
-
     static Recorder get() {
         return Objects.requireNonNull(installed);
     }

@@ -68,9 +68,7 @@ final class Replay {
 
     Result run() throws IOException, InterruptedException {
         if (recording.writes().isEmpty()) {
-            return new Result(
-                    Outcome.notRun(outcome(NAME, PASSED).fault(), List.of()),
-                    "NO crash states checked, because the workload wrote only to stores of its own");
+            throw new AssertionError("the workload's writes were not recorded; use the kit in the library's version");
         }
         List<CrashState> all = recording.states(campaign.faults().cutsPower());
         List<CrashState> states = new ArrayList<>(selection.select(all));

@@ -55,6 +55,7 @@ final class WorkloadMain {
      */
     public static void main(String[] arguments) throws IOException, ClassNotFoundException {
         Path directory = Path.of(arguments[0]);
+        StoreScope.install(Application.store(directory));
         WorkloadMain child = new WorkloadMain(Application.read(directory), WorkloadJournal.append(directory));
         PrintStream output = new PrintStream(new CappedOutput(System.out), true, UTF_8);
         System.setOut(output);

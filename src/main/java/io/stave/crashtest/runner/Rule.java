@@ -157,14 +157,28 @@ public record Rule(Path script, String name, List<Setting> settings, String head
     /** The injection point, for example {@code Merger.commit after merged}. */
     public String location() {
         String type = headerLine("(?:CLASS|INTERFACE) \\^?(?:\\w+\\.)*(\\S+)").orElse("?");
-        String method = headerLine("METHOD (?:[^( ]+ )?([^( ]+).*").orElse("?");
         String point = headerLine("((?:AT|AFTER) .*)")
                 .orElse("AT ENTRY")
                 .replaceFirst("^AT (CALL|INVOKE)", "before")
                 .replaceFirst("^AFTER (CALL|INVOKE)", "after")
                 .replace("AT ENTRY", "entry")
                 .replace("AT EXIT", "exit");
-        return setting("where").orElse(type + '.' + method + ' ' + point);
+        return setting("where").orElse(type + '.' + methodName() + ' ' + point);
+    }
+
+    /** The class or interface that the rule applies to, as it is written. */
+    public String className() {
+        return headerLine("(?:CLASS|INTERFACE)\\s+\\^?(\\S+)").orElse("?");
+    }
+
+    /** The method that the rule applies to, without its signature. */
+    public String methodName() {
+        return headerLine("METHOD (?:[^( ]+ )?([^( ]+).*").orElse("?");
+    }
+
+    /** Returns this rule with a further condition, which is evaluated first. */
+    public Rule onlyIf(String guard) {
+        return new Rule(script, name, settings, header, guard + " AND (" + condition + ")", action);
     }
 
     /** The name of the class or interface that the rule applies to, if it is given without a package. */
