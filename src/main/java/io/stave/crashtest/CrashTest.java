@@ -181,8 +181,8 @@ public final class CrashTest {
 
     /**
      * Runs the workload and the check without a fault, in each crash state and under each fault, and prints a table of
-     * the results. Stores that fail are kept under {@code target/crash}, or the system property
-     * {@code stave.crash.dir}.
+     * the results. Stores that fail are kept under {@code target/crash}, with Gradle {@code build/crash}, or the system
+     * property {@code stave.crash.dir}.
      *
      * @throws AssertionError if the check fails, the workload hangs, throws or writes nothing, no fault fires, a call
      *     site is never reached again, or Byteman cannot transform the JDK

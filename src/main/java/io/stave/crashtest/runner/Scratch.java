@@ -7,8 +7,8 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 
 /**
- * A scratch directory for one test. It is under {@code target/crash} so that it is on a real disk, which {@code /tmp}
- * may not be. It is deleted if the test passes and kept for diagnosis if it fails.
+ * A scratch directory for one test. It is in the build tool's output directory, so that it is on a real disk, which
+ * {@code /tmp} may not be. It is deleted if the test passes and kept for diagnosis if it fails.
  */
 public final class Scratch {
 
@@ -20,9 +20,19 @@ public final class Scratch {
 
     /** Creates a scratch directory; {@code -Dstave.crash.dir=…} puts it on another file system. */
     public static Scratch create(String name) throws IOException {
-        Path parent = Files.createDirectories(
-                Path.of(System.getProperty("stave.crash.dir", "target/crash")).toAbsolutePath());
-        return new Scratch(Files.createTempDirectory(parent, name + '-'));
+        String chosen = System.getProperty("stave.crash.dir");
+        Path parent = chosen == null
+                ? defaultParent(Path.of(""), System.getProperty("org.gradle.test.worker") != null)
+                : Path.of(chosen);
+        return new Scratch(Files.createTempDirectory(Files.createDirectories(parent.toAbsolutePath()), name + '-'));
+    }
+
+    /** An IDE may run the tests of a Gradle project itself, so the project's files count too. */
+    static Path defaultParent(Path project, boolean runByGradle) {
+        boolean gradleProject = Files.notExists(project.resolve("pom.xml"))
+                && Stream.of("build.gradle", "build.gradle.kts", "settings.gradle", "settings.gradle.kts")
+                        .anyMatch(script -> Files.exists(project.resolve(script)));
+        return project.resolve(runByGradle || gradleProject ? "build/crash" : "target/crash");
     }
 
     public Path path() {
