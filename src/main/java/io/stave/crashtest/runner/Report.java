@@ -122,9 +122,12 @@ public final class Report {
 
     public String render(Duration elapsed) {
         List<List<String>> rows = new ArrayList<>(List.of(COLUMNS));
-        rules.forEach(rule -> rows.add(row(rule)));
-        StringBuilder text = new StringBuilder(title + scope() + "\n\n" + table(rows) + '\n');
         List<Outcome> failed = failures();
+        // An application's run ends at its first failure, which the rows of the remaining faults would bury.
+        rules.stream()
+                .filter(rule -> suite || failed.isEmpty() || !outcomesOf(rule).isEmpty())
+                .forEach(rule -> rows.add(row(rule)));
+        StringBuilder text = new StringBuilder(title + scope() + "\n\n" + table(rows) + '\n');
         long passed = outcomes.stream()
                 .filter(outcome -> outcome.passed() && outcome.injected())
                 .count();

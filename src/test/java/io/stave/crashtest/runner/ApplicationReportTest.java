@@ -1,6 +1,7 @@
 package io.stave.crashtest.runner;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
@@ -53,6 +54,14 @@ class ApplicationReportTest {
     void completeRunAndFailedRunAreNoSamples() {
         assertTrue(render(outcome(0), outcome(1)).startsWith("Crash test: ShopTest#orders\n"));
         assertTrue(render(outcome(0, "lost")).startsWith("Crash test: ShopTest#orders (the first failure left 1 of 2"));
+    }
+
+    @Test
+    void failedRunCountsTheFaultsThatDidNotRunButOmitsTheirRows() {
+        String report = render(outcome(0, "lost"));
+
+        assertTrue(report.contains("left 1 of 2 faults not run") && report.contains("\nkill "), report);
+        assertFalse(report.contains("fsync") || report.contains("NOT RUN"), report);
     }
 
     @Test
