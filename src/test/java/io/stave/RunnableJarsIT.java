@@ -34,10 +34,14 @@ class RunnableJarsIT {
     private static final Pattern CLASS = Pattern.compile("(?!.*module-info).*\\.class");
 
     /**
-     * Libraries whose jars contain no licence file, because their licence is the same as Stave's or requires no notice.
+     * Libraries that need no file: their licence is the same as Stave's or requires no attribution, and their project
+     * has no NOTICE. Look in its sources, because many jars omit it.
      */
-    private static final Pattern WITHOUT = Pattern.compile("agrona|disruptor|jctools-core|jraft-core|jspecify"
-            + "|metrics-core|netty-.*|picocli|prometheus-metrics-.*|reactive-streams|vertx-core.*");
+    private static final Pattern WITHOUT =
+            Pattern.compile("agrona|disruptor|jctools-core|jraft-core|jspecify|picocli|reactive-streams");
+
+    /** Projects whose libraries share a directory. */
+    private static final Pattern PROJECT = Pattern.compile("^(netty|vertx)-.*");
 
     /** {@code …/artifact/version/artifact-version.jar}, as in every Maven repository. */
     private static final Pattern LIBRARY = Pattern.compile(".*/([^/]+)/[^/]+/[^/]+\\.jar");
@@ -65,8 +69,8 @@ class RunnableJarsIT {
                         continue;
                     }
                     libraries++;
-                    String own = LICENCES + library.group(1) + "/";
-                    requireLicences(theirs, jar, own);
+                    requireLicences(theirs, jar, LICENCES + library.group(1) + "/");
+                    String own = LICENCES + PROJECT.matcher(library.group(1)).replaceFirst("$1") + "/";
                     if (!WITHOUT.matcher(library.group(1)).matches()
                             && carried.stream().noneMatch(name -> name.startsWith(own))) {
                         silent.add(library.group(1));
