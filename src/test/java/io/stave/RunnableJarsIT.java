@@ -35,7 +35,7 @@ class RunnableJarsIT {
 
     /**
      * Libraries that need no file: their licence is the same as Stave's or requires no attribution, and their project
-     * has no NOTICE. Look in its sources, because many jars omit it.
+     * has no NOTICE that concerns them. Look in its sources, because many jars omit it.
      */
     private static final Pattern WITHOUT =
             Pattern.compile("agrona|disruptor|jctools-core|jraft-core|jspecify|picocli|reactive-streams");
