@@ -23,7 +23,7 @@
 
   <properties>
     <stave.root>${project.basedir}</stave.root>
-    <spring-boot.version>4.2.0</spring-boot.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
     <forkCount>3</forkCount>
   </properties>
 
@@ -31,7 +31,7 @@
     <dependency>
       <groupId>org.agrona</groupId>
       <artifactId>agrona</artifactId>
-      <version>2.6.0</version>
+      <version>2.6.1</version>
     </dependency>
 
     <!-- An application that uses compression, an adapter or Keydir.CHRONICLE adds the dependency itself. -->
@@ -128,7 +128,7 @@
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.0.0</version>
+          <version>3.11.0</version>
           <configuration>
             <java>
               <includes>
@@ -251,7 +251,7 @@
       <!-- The sources of the library and the crash test kit, for IDEs. -->
       <plugin>
         <artifactId>maven-source-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.4.0</version>
         <configuration>
           <excludes>io/stave/cli/**</excludes>
         </configuration>
