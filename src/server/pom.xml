@@ -20,8 +20,8 @@
     <!-- The version that JRaft was built with. protoc must match it. -->
     <protobuf.version>3.25.5</protobuf.version>
     <awssdk.version>2.59.7</awssdk.version>
-    <grpc.version>1.85.1</grpc.version>
-    <vertx.version>5.2.3</vertx.version>
+    <grpc.version>1.86.0</grpc.version>
+    <vertx.version>5.2.5</vertx.version>
     <forkCount>3</forkCount>
   </properties>
 
@@ -32,19 +32,19 @@
       <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>
-        <version>4.2.20.Final</version>
+        <version>4.2.22.Final</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
       <dependency>
         <groupId>org.slf4j</groupId>
         <artifactId>slf4j-api</artifactId>
-        <version>2.0.18</version>
+        <version>2.0.20</version>
       </dependency>
       <dependency>
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
-        <version>2.13.2</version>
+        <version>2.15.0</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -121,17 +121,17 @@
     <dependency>
       <groupId>commons-io</groupId>
       <artifactId>commons-io</artifactId>
-      <version>2.17.0</version>
+      <version>2.22.0</version>
     </dependency>
     <dependency>
       <groupId>io.dropwizard.metrics</groupId>
       <artifactId>metrics-core</artifactId>
-      <version>4.0.2</version>
+      <version>4.2.40</version>
     </dependency>
     <dependency>
       <groupId>org.apache.commons</groupId>
       <artifactId>commons-lang3</artifactId>
-      <version>3.18.0</version>
+      <version>3.22.0</version>
     </dependency>
     <dependency>
       <groupId>org.jctools</groupId>
@@ -440,7 +440,7 @@
         <dependency>
           <groupId>com.squareup.okio</groupId>
           <artifactId>okio-jvm</artifactId>
-          <version>3.17.0</version>
+          <version>3.19.0</version>
           <scope>test</scope>
           <exclusions>
             <exclusion>
@@ -452,7 +452,7 @@
         <dependency>
           <groupId>org.yaml</groupId>
           <artifactId>snakeyaml</artifactId>
-          <version>2.0</version>
+          <version>2.7</version>
           <scope>test</scope>
         </dependency>
       </dependencies>
