@@ -16,13 +16,15 @@ import org.apache.kafka.common.TopicPartition;
  * so do all earlier ones, so the offsets are never ahead of the data, without an fsync.
  *
  * <pre>
- * version (1) | layout (UTF) | clean (1) | oldest live time (8) | offsets | position | upgrades | key shape
+ * version (1) | layout (UTF) | clean (1) | oldest live time (8) | offsets | position | upgrades | key shape | source
  * offsets, position = count (4) | { topic (UTF) | partition (4) | offset (8) }
  * upgrades          = timestamps since (8) | headers since (8)
  * key shape         = minimum length (4) | last zero (4)
+ * source            = topic (UTF)
  * </pre>
  *
  * <p>Version 1, of release 0.6, ends after the position, and has the stream time in place of the oldest live time.
+ * Release 0.7 writes version 2 without the source, and ignores it when reading.
  *
  * <p>The store's lock guards it.
  */
@@ -48,6 +50,9 @@ final class Checkpoint {
 
     KeyShape keyShape = KeyShape.EMPTY;
 
+    /** The topic that the store was last restored from or logged to. Empty if there is none, or it is unknown. */
+    String topic = "";
+
     /** Whether it was read from version 1, so that the key shape is unknown. Not stored. */
     boolean version1;
 
@@ -68,6 +73,7 @@ final class Checkpoint {
             out.writeLong(upgrades.headersSince());
             out.writeInt(keyShape.minLength());
             out.writeInt(keyShape.lastZero());
+            out.writeUTF(topic);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -100,6 +106,11 @@ final class Checkpoint {
             if (version > 1) {
                 checkpoint.upgrades = new Upgrades(in.readLong(), in.readLong());
                 checkpoint.keyShape = new KeyShape(in.readInt(), in.readInt());
+            }
+            if (in.available() > 0) {
+                checkpoint.topic = in.readUTF();
+            } else {
+                checkpoint.offsets.keySet().forEach(changelog -> checkpoint.topic = changelog.topic());
             }
             return checkpoint;
         } catch (EOFException e) {

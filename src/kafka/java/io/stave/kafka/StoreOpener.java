@@ -4,6 +4,8 @@ import io.stave.Options;
 import io.stave.Range;
 import io.stave.Stave;
 import java.io.IOException;
+import java.util.Arrays;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,14 +22,17 @@ final class StoreOpener {
 
     private final StoreFiles files;
     private final Layout layout;
-    private final boolean exactlyOnce;
+    private final KafkaTask task;
     private final boolean logged;
+    private final String topic;
 
     StoreOpener(StoreFiles files, Layout layout, KafkaTask task) {
         this.files = files;
         this.layout = layout;
-        this.exactlyOnce = task.exactlyOnce();
-        this.logged = task.changelog() != null;
+        this.task = task;
+        TopicPartition changelog = task.changelog();
+        this.logged = changelog != null;
+        this.topic = changelog == null ? "" : changelog.topic();
     }
 
     Opened open(Options options) throws IOException {
@@ -43,7 +48,7 @@ final class StoreOpener {
         try {
             byte[] stored = stave.get(Layout.checkpointKey());
             if (stored == null) {
-                return new Opened(stave, new Checkpoint(layout.id()));
+                return new Opened(stave, newCheckpoint());
             }
             Checkpoint checkpoint = Checkpoint.decode(stored, layout.retention());
             String reason = reasonToDiscard(checkpoint);
@@ -62,7 +67,13 @@ final class StoreOpener {
         }
         stave.close();
         files.remove(files.directory(), !onlyCopy);
-        return new Opened(Stave.open(files.directory(), options), new Checkpoint(layout.id()));
+        return new Opened(Stave.open(files.directory(), options), newCheckpoint());
+    }
+
+    private Checkpoint newCheckpoint() {
+        Checkpoint checkpoint = new Checkpoint(layout.id());
+        checkpoint.topic = topic;
+        return checkpoint;
     }
 
     /** A store that had no changelog in its last run, or has none now, holds the only copy of its data. */
@@ -71,12 +82,17 @@ final class StoreOpener {
     }
 
     private @Nullable String reasonToDiscard(Checkpoint checkpoint) throws IOException {
-        if (exactlyOnce && !checkpoint.clean) {
+        if (task.exactlyOnce() && !checkpoint.clean) {
             return "it may contain writes of an aborted transaction";
         }
         // The handover removes RocksDB's copy, but release 0.6 left it next to a store without a changelog.
         if (files.hasRocksDb() && (logged || !checkpoint.offsets.isEmpty() || !checkpoint.version1)) {
             return "the store has run on RocksDB since, or the switch from it was interrupted";
+        }
+        if (mayHoldAnotherTopic(checkpoint)) {
+            return "it was built from "
+                    + (checkpoint.topic.isEmpty() ? "an unknown topic" : "the topic " + checkpoint.topic)
+                    + ", expected " + topic;
         }
         if (layout.readableFormat(checkpoint.layout) != null) {
             return null;
@@ -89,10 +105,18 @@ final class StoreOpener {
         return mismatch;
     }
 
+    /** A store that gets a changelog of its own keeps its data, because that changelog starts empty. */
+    private boolean mayHoldAnotherTopic(Checkpoint checkpoint) {
+        if (!logged || checkpoint.topic.equals(topic)) {
+            return false;
+        }
+        boolean ownChangelog = topic.endsWith("-" + files.name() + "-changelog");
+        return task.global() || (!ownChangelog && !checkpoint.topic.isEmpty());
+    }
+
     private void upgrade(Stave stave, Checkpoint checkpoint, byte[] stored) throws IOException {
         Format previous = layout.readableFormat(checkpoint.layout);
-        boolean newFormat = previous != null && previous != layout.format();
-        if (previous != null && newFormat) {
+        if (previous != null && previous != layout.format()) {
             LOG.info("Upgrading {} from the format {} to {}", files.directory(), checkpoint.layout, layout.id());
             // This write changes nothing, but has a higher version than all data.
             long version = stave.put(Layout.checkpointKey(), stored);
@@ -107,8 +131,12 @@ final class StoreOpener {
                 }
             }
         }
-        if (newFormat || checkpoint.version1) {
-            stave.put(Layout.checkpointKey(), checkpoint.encode());
+        if (logged) {
+            checkpoint.topic = topic;
+        }
+        byte[] upgraded = checkpoint.encode();
+        if (!Arrays.equals(upgraded, stored)) {
+            stave.put(Layout.checkpointKey(), upgraded);
         }
     }
 }

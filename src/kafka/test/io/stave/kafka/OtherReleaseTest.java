@@ -41,7 +41,8 @@ class OtherReleaseTest {
                         CONTRACT.formatted("KeyValue"),
                         CONTRACT.formatted("Window"),
                         CONTRACT.formatted("Session"),
-                        PortableTest.class.getName());
+                        PortableTest.class.getName(),
+                        PortableRestartTest.class.getName());
     }
 
     @Test

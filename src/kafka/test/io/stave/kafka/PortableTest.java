@@ -66,7 +66,7 @@ class PortableTest {
         return new OffsetCheckpoint(task.resolve(".checkpoint").toFile());
     }
 
-    private static Storage storage(TopologyTestDriver driver) {
+    static Storage storage(TopologyTestDriver driver) {
         return store(driver).storage();
     }
 

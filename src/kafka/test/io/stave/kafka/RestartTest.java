@@ -301,9 +301,14 @@ class RestartTest {
         checkpoint.upgrades = new Upgrades(3, 4);
         byte[] encoded = checkpoint.encode();
         assertArrayEquals(encoded, Checkpoint.decode(encoded, 1).encode());
+        int release07 = encoded.length - 2;
         for (int length = 0; length < encoded.length; length++) {
             byte[] truncated = Arrays.copyOf(encoded, length);
-            assertThrows(IOException.class, () -> Checkpoint.decode(truncated, 1));
+            if (length == release07) {
+                assertEquals(CHANGELOG.topic(), Checkpoint.decode(truncated, 1).topic);
+            } else {
+                assertThrows(IOException.class, () -> Checkpoint.decode(truncated, 1));
+            }
         }
         encoded[0]++;
         assertThrows(IOException.class, () -> Checkpoint.decode(encoded, 1));

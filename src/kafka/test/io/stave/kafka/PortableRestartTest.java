@@ -1,0 +1,172 @@
+package io.stave.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.stave.Stave;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Properties;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.streams.StreamsBuilder;
+import org.apache.kafka.streams.StreamsConfig;
+import org.apache.kafka.streams.TopologyTestDriver;
+import org.apache.kafka.streams.kstream.Materialized;
+import org.apache.kafka.streams.state.KeyValueStore;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Restarts of Kafka's real tasks, which {@link OtherReleaseTest} repeats. They may use only the API of Kafka 3.9. */
+class PortableRestartTest {
+    private static final String INPUT = "input";
+
+    @TempDir
+    Path directory;
+
+    private final Properties settings = new Properties();
+    private TopologyTestDriver driver;
+    private int runs;
+
+    /** The test driver deletes its state when it closes, so each run has its own directory. */
+    private Path state() {
+        return directory.resolve("run-" + runs);
+    }
+
+    private void start(Consumer<StreamsBuilder> topology) {
+        Properties config = SampleApplication.config("test", state());
+        config.put(StreamsConfig.DSL_STORE_SUPPLIERS_CLASS_CONFIG, StaveStoreSuppliers.class);
+        config.put(StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, 0);
+        config.putAll(settings);
+        StreamsBuilder builder = new StreamsBuilder();
+        topology.accept(builder);
+        driver = new TopologyTestDriver(builder.build(config), config);
+    }
+
+    /** Leaves the next run what a killed process would. */
+    private void kill() throws IOException {
+        Path from = state();
+        runs++;
+        try (Stream<Path> files = Files.walk(from)) {
+            for (Path file : files.toList()) {
+                if (Files.isDirectory(file)
+                        || file.getFileName().toString().matches("MANIFEST|.*\\.(seg|checkpoint)")) {
+                    Files.copy(file, state().resolve(from.relativize(file)));
+                }
+            }
+        }
+        close();
+    }
+
+    @AfterEach
+    void close() {
+        if (driver != null) {
+            driver.close();
+            driver = null;
+        }
+    }
+
+    /** Processes and commits a record. */
+    private void send(String topic, String key) {
+        driver.createInputTopic(topic, new StringSerializer(), new StringSerializer())
+                .pipeInput(key, topic);
+    }
+
+    private KeyValueStore<String, String> table() {
+        return driver.getKeyValueStore("table");
+    }
+
+    private Map<TopicPartition, Long> offsets() {
+        return PortableTest.storage(driver).committedOffsets();
+    }
+
+    /** A table that Kafka restores from its source topic. */
+    private Consumer<StreamsBuilder> sourceTable(boolean global, String topic) {
+        settings.put(StreamsConfig.TOPOLOGY_OPTIMIZATION_CONFIG, StreamsConfig.OPTIMIZE);
+        return global
+                ? builder -> builder.globalTable(topic, Materialized.as("table"))
+                : builder -> builder.table(topic, Materialized.as("table"));
+    }
+
+    private Path task(boolean global) {
+        return state().resolve(global ? "test/global" : "test/0_0");
+    }
+
+    /** Rewrites the table's checkpoint as release 0.7 wrote it, without the fields after the key shape. */
+    private void asRelease07(boolean global) throws IOException {
+        try (Stave stave = Stave.open(task(global).resolve("table@stave"))) {
+            Checkpoint checkpoint = Checkpoint.decode(stave.get(Layout.checkpointKey()), 0);
+            ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+            DataOutputStream out = new DataOutputStream(bytes);
+            out.writeByte(2);
+            out.writeUTF(checkpoint.layout);
+            out.writeBoolean(checkpoint.clean);
+            out.writeLong(checkpoint.oldestLive);
+            out.writeInt(checkpoint.offsets.size());
+            for (Map.Entry<TopicPartition, Long> offset : checkpoint.offsets.entrySet()) {
+                out.writeUTF(offset.getKey().topic());
+                out.writeInt(offset.getKey().partition());
+                out.writeLong(offset.getValue());
+            }
+            out.write(new byte[4 + 16 + 8]); // no position, upgrades or key shape
+            stave.put(Layout.checkpointKey(), bytes.toByteArray());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void tableKeepsItsRowsUntilItsTopicChanges(boolean global) throws IOException {
+        for (boolean release07 : new boolean[] {false, true}) {
+            start(sourceTable(global, INPUT));
+            send(INPUT, "a");
+            Map<TopicPartition, Long> committed = offsets();
+            for (String topic : new String[] {INPUT, "other"}) {
+                kill();
+                if (release07) {
+                    asRelease07(global);
+                }
+                start(sourceTable(global, topic));
+                assertEquals(topic.equals(INPUT) ? INPUT : null, table().get("a"));
+                assertEquals(topic.equals(INPUT), committed.equals(offsets()));
+            }
+            close();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void globalTableWithoutACommitDropsTheRowsOfAnotherTopic(boolean release07) throws IOException {
+        start(sourceTable(true, INPUT));
+        table().put("a", "uncommitted");
+        kill();
+        start(sourceTable(true, INPUT));
+        assertEquals("uncommitted", table().get("a"));
+        kill();
+        if (release07) {
+            asRelease07(true);
+        }
+        start(sourceTable(true, "other"));
+        assertNull(table().get("a"));
+    }
+
+    /** The new changelog is empty, so the rows could not be restored. */
+    @Test
+    void tableThatGetsItsOwnChangelogKeepsItsRows() throws IOException {
+        Consumer<StreamsBuilder> topology = sourceTable(false, INPUT);
+        start(topology);
+        send(INPUT, "a");
+        kill();
+        settings.remove(StreamsConfig.TOPOLOGY_OPTIMIZATION_CONFIG);
+        start(topology);
+        assertEquals(INPUT, table().get("a"));
+    }
+}
