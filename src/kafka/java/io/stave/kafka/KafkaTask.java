@@ -40,6 +40,14 @@ final class KafkaTask {
         return exactlyOnce;
     }
 
+    /**
+     * Whether a store that was not closed cleanly must start empty. Up to 4.2, Kafka detects a crash by a missing
+     * changelog offset, so a store without a changelog survives. From 4.3 on, RocksDB's stores detect it themselves.
+     */
+    boolean discardsAfterCrash() {
+        return exactlyOnce && (changelog != null || KafkaRelease.STORES_KEEP_OFFSETS);
+    }
+
     /** The store's changelog, or null. A global store reads all partitions of this topic. */
     @Nullable
     TopicPartition changelog() {

@@ -40,9 +40,9 @@ import org.jspecify.annotations.Nullable;
  * stored form}.
  *
  * <p><b>Crashes.</b> Before the first write, the checkpoint is marked unclean. A close marks it clean again if Kafka
- * has committed every write. Under exactly-once, an unclean store is discarded. Otherwise Kafka replays the changelog
- * from the committed offset, and the input after it. That input needs the windows that were live at the commit, so
- * those are kept until the next one.
+ * has committed every write. Under exactly-once, an unclean store is {@linkplain KafkaTask#discardsAfterCrash usually
+ * discarded}. Otherwise Kafka replays the changelog from the committed offset, and the input after it. That input needs
+ * the windows that were live at the commit, so those are kept until the next one.
  *
  * <p><b>Locking.</b> Interactive queries run on other threads. The lock guards writes, the position and the scans. Gets
  * do not take it.
@@ -277,7 +277,7 @@ final class Storage {
         }
         long keyTime = layout.time(key);
         boolean accepted = time.observe(keyTime);
-        if (task.exactlyOnce()) {
+        if (task.discardsAfterCrash()) {
             // Kafka does not commit a running store under exactly-once, and a crash discards it.
             time.releaseExpired();
         } else if (!KafkaRelease.STORES_KEEP_OFFSETS && task.changelog() == null && writes % WRITES_PER_EXPIRY == 0) {

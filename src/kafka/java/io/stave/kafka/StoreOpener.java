@@ -82,7 +82,7 @@ final class StoreOpener {
     }
 
     private @Nullable String reasonToDiscard(Checkpoint checkpoint) throws IOException {
-        if (task.exactlyOnce() && !checkpoint.clean) {
+        if (task.discardsAfterCrash() && !checkpoint.clean) {
             return "it may contain writes of an aborted transaction";
         }
         // The handover removes RocksDB's copy, but release 0.6 left it next to a store without a changelog.

@@ -9,17 +9,21 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Properties;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.TopologyTestDriver;
 import org.apache.kafka.streams.kstream.Materialized;
+import org.apache.kafka.streams.kstream.TimeWindows;
 import org.apache.kafka.streams.state.KeyValueStore;
+import org.apache.kafka.streams.state.WindowStore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -168,5 +172,49 @@ class PortableRestartTest {
         settings.remove(StreamsConfig.TOPOLOGY_OPTIMIZATION_CONFIG);
         start(topology);
         assertEquals(INPUT, table().get("a"));
+    }
+
+    private void exactlyOnce() {
+        settings.put(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, StreamsConfig.EXACTLY_ONCE_V2);
+    }
+
+    private static void unlogged(StreamsBuilder builder) {
+        builder.table(
+                INPUT,
+                Materialized.<String, String, KeyValueStore<Bytes, byte[]>>as("table")
+                        .withLoggingDisabled());
+    }
+
+    @Test
+    void killUnderExactlyOnceKeepsAStoreWithoutAChangelogUpTo42() throws IOException {
+        exactlyOnce();
+        start(PortableRestartTest::unlogged);
+        send(INPUT, "a");
+        for (int kills = 0; kills < 2; kills++) {
+            table().put("b", "uncommitted");
+            kill();
+            start(PortableRestartTest::unlogged);
+            assertEquals(KafkaRelease.STORES_KEEP_OFFSETS ? null : INPUT, table().get("a"));
+        }
+    }
+
+    @Test
+    void expiredWindowsWithoutAChangelogStayGoneAfterAKillUnderExactlyOnce() throws IOException {
+        exactlyOnce();
+        Consumer<StreamsBuilder> topology = builder -> builder.<String, String>stream(INPUT)
+                .groupByKey()
+                .windowedBy(TimeWindows.ofSizeWithNoGrace(Duration.ofMillis(1)))
+                .count(Materialized.<String, Long, WindowStore<Bytes, byte[]>>as("table")
+                        .withLoggingDisabled());
+        start(topology);
+        WindowStore<String, Long> windows = driver.getWindowStore("table");
+        for (long time = 0; time < 10_000; time++) {
+            windows.put("a", 1L, time);
+        }
+        kill();
+        start(topology);
+        windows = driver.getWindowStore("table");
+        assertEquals(KafkaRelease.STORES_KEEP_OFFSETS ? null : 1L, windows.fetch("a", 9_999));
+        assertNull(windows.fetch("a", 9_998));
     }
 }
