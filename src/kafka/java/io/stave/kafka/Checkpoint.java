@@ -20,7 +20,7 @@ import org.apache.kafka.common.TopicPartition;
  * offsets, position = count (4) | { topic (UTF) | partition (4) | offset (8) }
  * upgrades          = timestamps since (8) | headers since (8)
  * key shape         = minimum length (4) | last zero (4)
- * source            = topic (UTF)
+ * source            = topic (UTF) | needs offset file (1)
  * </pre>
  *
  * <p>Version 1, of release 0.6, ends after the position, and has the stream time in place of the oldest live time.
@@ -53,6 +53,12 @@ final class Checkpoint {
     /** The topic that the store was last restored from or logged to. Empty if there is none, or it is unknown. */
     String topic = "";
 
+    /**
+     * Whether the offsets are valid only while the task has an {@link OffsetFile}. That does not hold for state from
+     * Kafka 4.3 or later, or from release 0.7, which may never have had that file.
+     */
+    boolean needsOffsetFile;
+
     /** Whether it was read from version 1, so that the key shape is unknown. Not stored. */
     boolean version1;
 
@@ -74,6 +80,7 @@ final class Checkpoint {
             out.writeInt(keyShape.minLength());
             out.writeInt(keyShape.lastZero());
             out.writeUTF(topic);
+            out.writeBoolean(needsOffsetFile);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -109,6 +116,7 @@ final class Checkpoint {
             }
             if (in.available() > 0) {
                 checkpoint.topic = in.readUTF();
+                checkpoint.needsOffsetFile = in.readBoolean();
             } else {
                 checkpoint.offsets.keySet().forEach(changelog -> checkpoint.topic = changelog.topic());
             }

@@ -1,8 +1,16 @@
 package io.stave.kafka;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.SYNC;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+
 import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.streams.processor.internals.StateManager;
@@ -18,16 +26,22 @@ import org.jspecify.annotations.Nullable;
  * not even after a crash. This class replaces Kafka's access to it, and gives stores the protocol of later releases:
  *
  * <ul>
- *   <li>A read returns the offsets that a Stave store has committed, whatever the file says.
+ *   <li>A read returns the offsets that a Stave store has committed, whatever entries the file has.
  *   <li>A write commits the Stave stores. The file gets their offsets only as {@code TOPIC@stave}, which matches no
  *       changelog, but counts when an instance reports how much state it has.
  *   <li>The entries of RocksDB's copy of a store stay for exactly as long as that copy.
+ *   <li>A store drops its offsets when it opens and the file has been deleted, by an operator to force a restore or by
+ *       Kafka to detect a crash under exactly-once. The file therefore exists even if it has no entries.
  * </ul>
  *
  * <p>The entries of other stores pass through. Only the thread that owns the task calls it.
  */
 final class OffsetFile extends OffsetCheckpoint {
+    static final String NAME = ".checkpoint";
     private static final String ALIAS = "@stave";
+
+    /** The format version and the number of entries. */
+    private static final String NO_ENTRIES = "0\n0\n";
 
     private final StateManager manager;
     private final Map<String, Member> members = new HashMap<>();
@@ -46,7 +60,7 @@ final class OffsetFile extends OffsetCheckpoint {
     }
 
     OffsetFile(StateManager manager) {
-        super(new File(manager.baseDir(), ".checkpoint"));
+        super(new File(manager.baseDir(), NAME));
         this.manager = manager;
     }
 
@@ -73,7 +87,7 @@ final class OffsetFile extends OffsetCheckpoint {
         if (member != null) {
             member.rocksDb().clear();
             if (offsets.keySet().removeIf(member::owns)) {
-                super.write(offsets);
+                writeFile(offsets);
                 KafkaInternals.syncDirectory(manager.baseDir().toPath());
             }
         }
@@ -110,7 +124,34 @@ final class OffsetFile extends OffsetCheckpoint {
                         stored.put(new TopicPartition(changelog.topic() + ALIAS, changelog.partition()), offset));
             }
         }
-        super.write(stored);
+        writeFile(stored);
+        loggedStores().forEach(Storage::requireOffsetFile);
+    }
+
+    @Override
+    public void delete() throws IOException {
+        loggedStores().forEach(Storage::requireOffsetFile);
+        super.delete();
+    }
+
+    /** Kafka's own method deletes a file that has no entries. */
+    private void writeFile(Map<TopicPartition, Long> offsets) throws IOException {
+        if (!offsets.isEmpty() || loggedStores().isEmpty()) {
+            super.write(offsets);
+            return;
+        }
+        Path directory = manager.baseDir().toPath();
+        Path temporary = directory.resolve(NAME + ".tmp");
+        Files.writeString(temporary, NO_ENTRIES, CREATE, TRUNCATE_EXISTING, SYNC);
+        Files.move(temporary, directory.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
+        KafkaInternals.syncDirectory(directory);
+    }
+
+    private List<Storage> loggedStores() {
+        return members.values().stream()
+                .filter(member -> member.changelog() != null && member.storage().isOpen())
+                .map(Member::storage)
+                .toList();
     }
 
     private boolean global() {

@@ -370,6 +370,14 @@ final class Storage {
         });
     }
 
+    /** Makes the offsets invalid if the next open finds no {@link OffsetFile}. */
+    void requireOffsetFile() {
+        runLocked(() -> {
+            checkpoint.needsOffsetFile = true;
+            save();
+        });
+    }
+
     /** Saves the checkpoint with the oldest live time, and then lets Stave discard what is older. */
     private void expire() {
         checkpoint.oldestLive = time.oldestLive();

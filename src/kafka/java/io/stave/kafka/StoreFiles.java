@@ -42,6 +42,10 @@ final class StoreFiles {
         return task.resolve(name + "@stave");
     }
 
+    boolean hasOffsetFile() {
+        return Files.exists(task.resolve(OffsetFile.NAME));
+    }
+
     boolean hasRocksDb() {
         return rocksDb().stream().anyMatch(Files::isDirectory);
     }

@@ -5,6 +5,7 @@ import io.stave.Range;
 import io.stave.Stave;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,6 +54,7 @@ final class StoreOpener {
             Checkpoint checkpoint = Checkpoint.decode(stored, layout.retention());
             String reason = reasonToDiscard(checkpoint);
             if (reason == null) {
+                checkOffsetFile(checkpoint);
                 upgrade(stave, checkpoint, stored);
                 return new Opened(stave, checkpoint);
             }
@@ -114,6 +116,17 @@ final class StoreOpener {
         return task.global() || (!ownChangelog && !checkpoint.topic.isEmpty());
     }
 
+    /** As with RocksDB, the data stays, and Kafka replays the changelog over it or deletes the task. */
+    private void checkOffsetFile(Checkpoint checkpoint) {
+        if (KafkaRelease.STORES_KEEP_OFFSETS) {
+            checkpoint.needsOffsetFile = false;
+        } else if (checkpoint.needsOffsetFile && !files.hasOffsetFile()) {
+            LOG.info("Dropping the offsets of {}, because its task has no {}", files.directory(), OffsetFile.NAME);
+            checkpoint.offsets = Map.of();
+        }
+    }
+
+    /** Brings the checkpoint up to date with this run, and saves it if it has changed. */
     private void upgrade(Stave stave, Checkpoint checkpoint, byte[] stored) throws IOException {
         Format previous = layout.readableFormat(checkpoint.layout);
         if (previous != null && previous != layout.format()) {

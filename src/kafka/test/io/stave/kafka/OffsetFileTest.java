@@ -3,10 +3,13 @@ package io.stave.kafka;
 import static io.stave.kafka.TestTask.CHANGELOG;
 import static io.stave.kafka.TestTask.putAndCommit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.verify;
 import static org.mockito.Mockito.when;
 
+import io.stave.Stave;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -74,6 +77,32 @@ class OffsetFileTest {
         assertEquals(Map.of(CHANGELOG, 1000L, OTHER, 6L), onDisk.read());
         file.removeRocksDb("store");
         assertEquals(Map.of(OTHER, 6L), onDisk.read());
+    }
+
+    @Test
+    void fileOutlivesItsLastEntry() throws IOException {
+        onDisk.write(Map.of(CHANGELOG, 1000L));
+        add();
+        file.removeRocksDb("store");
+        assertEquals(Map.of(), onDisk.read());
+        assertTrue(new StoreFiles(manager.baseDir().toPath(), "store").hasOffsetFile());
+    }
+
+    /** Kafka deletes the file when it is upgraded to 4.3, so a later downgrade finds none. */
+    @Test
+    void storeThatHasRunOnALaterReleaseNeedsNoFile() throws IOException {
+        add();
+        file.write(Map.of(CHANGELOG, 3L));
+        store.close();
+        assertTrue(needsOffsetFile());
+        task.open(store).close();
+        assertFalse(needsOffsetFile());
+    }
+
+    private boolean needsOffsetFile() throws IOException {
+        try (Stave stave = Stave.open(manager.baseDir().toPath().resolve("store@stave"))) {
+            return Checkpoint.decode(stave.get(Layout.checkpointKey()), 0).needsOffsetFile;
+        }
     }
 
     /** That is how Kafka resets a store whose offset is no longer in the changelog. */

@@ -2,10 +2,13 @@ package io.stave.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.stave.Stave;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,13 +16,13 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Properties;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.TopologyTestDriver;
+import org.apache.kafka.streams.errors.TaskCorruptedException;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.kstream.TimeWindows;
 import org.apache.kafka.streams.state.KeyValueStore;
@@ -60,15 +63,20 @@ class PortableRestartTest {
     private void kill() throws IOException {
         Path from = state();
         runs++;
-        try (Stream<Path> files = Files.walk(from)) {
-            for (Path file : files.toList()) {
-                if (Files.isDirectory(file)
-                        || file.getFileName().toString().matches("MANIFEST|.*\\.(seg|checkpoint)")) {
-                    Files.copy(file, state().resolve(from.relativize(file)));
-                }
+        copyDurableFiles(from, state());
+        close();
+    }
+
+    /** Unlike {@code Files.walk}, this tolerates the temporary files that an open store renames meanwhile. */
+    private static void copyDurableFiles(Path from, Path to) throws IOException {
+        Files.createDirectories(to);
+        for (File file : from.toFile().listFiles()) {
+            if (file.isDirectory()) {
+                copyDurableFiles(file.toPath(), to.resolve(file.getName()));
+            } else if (file.getName().matches("MANIFEST|.*\\.(seg|checkpoint)")) {
+                Files.copy(file.toPath(), to.resolve(file.getName()));
             }
         }
-        close();
     }
 
     @AfterEach
@@ -175,7 +183,9 @@ class PortableRestartTest {
     }
 
     private void exactlyOnce() {
-        settings.put(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, StreamsConfig.EXACTLY_ONCE_V2);
+        // The test driver of 3.9 tells its state manager only about the first variant.
+        String guarantee = KafkaRelease.version().startsWith("3.") ? "exactly_once" : StreamsConfig.EXACTLY_ONCE_V2;
+        settings.put(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, guarantee);
     }
 
     private static void unlogged(StreamsBuilder builder) {
@@ -216,5 +226,48 @@ class PortableRestartTest {
         windows = driver.getWindowStore("table");
         assertEquals(KafkaRelease.STORES_KEEP_OFFSETS ? null : 1L, windows.fetch("a", 9_999));
         assertNull(windows.fetch("a", 9_998));
+    }
+
+    /** From 4.3 on, there is no such file. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void deletingTheOffsetFileForcesARestoreUpTo42(boolean global) throws IOException {
+        start(sourceTable(global, INPUT));
+        send(INPUT, "a");
+        Map<TopicPartition, Long> committed = offsets();
+        kill();
+        Files.deleteIfExists(task(global).resolve(".checkpoint"));
+        start(sourceTable(global, INPUT));
+        assertEquals(KafkaRelease.STORES_KEEP_OFFSETS, committed.equals(offsets()));
+        assertEquals(INPUT, table().get("a"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void stateOfRelease07NeedsNoOffsetFile(boolean global) throws IOException {
+        start(sourceTable(global, INPUT));
+        send(INPUT, "a");
+        Map<TopicPartition, Long> committed = offsets();
+        kill();
+        asRelease07(global);
+        Files.deleteIfExists(task(global).resolve(".checkpoint"));
+        start(sourceTable(global, INPUT));
+        assertEquals(committed, offsets());
+    }
+
+    /** Otherwise a store without a changelog in the same task would keep aborted writes that RocksDB's does not. */
+    @Test
+    void killUnderExactlyOnceIsDetectedWithoutAWriteUpTo42() throws IOException {
+        assumeFalse(KafkaRelease.STORES_KEEP_OFFSETS);
+        start(sourceTable(false, INPUT));
+        send(INPUT, "a");
+        PortableTest.storage(driver).close(); // a clean close
+        kill();
+        asRelease07(false);
+        exactlyOnce();
+        start(sourceTable(false, INPUT));
+        assertEquals(INPUT, table().get("a"));
+        kill();
+        assertThrows(TaskCorruptedException.class, () -> start(sourceTable(false, INPUT)));
     }
 }

@@ -301,7 +301,7 @@ class RestartTest {
         checkpoint.upgrades = new Upgrades(3, 4);
         byte[] encoded = checkpoint.encode();
         assertArrayEquals(encoded, Checkpoint.decode(encoded, 1).encode());
-        int release07 = encoded.length - 2;
+        int release07 = encoded.length - 3;
         for (int length = 0; length < encoded.length; length++) {
             byte[] truncated = Arrays.copyOf(encoded, length);
             if (length == release07) {
