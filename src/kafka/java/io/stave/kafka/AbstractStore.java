@@ -42,7 +42,7 @@ abstract class AbstractStore implements StateStore {
             throw e;
         } catch (NoSuchMethodError | NoSuchFieldError | NoClassDefFoundError e) {
             close();
-            throw KafkaRelease.incompatible(e);
+            throw KafkaRelease.linkFailure(e);
         }
     }
 

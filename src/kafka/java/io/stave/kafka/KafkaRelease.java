@@ -53,6 +53,18 @@ final class KafkaRelease {
         return new StreamsException(mismatch() + ", in which they failed with " + cause, cause);
     }
 
+    /** Blames Kafka's release unless the error names a class of another library. A missing field names no class. */
+    static StreamsException linkFailure(LinkageError error) {
+        String missing = String.valueOf(error.getMessage()).replace('/', '.');
+        if (error instanceof NoSuchFieldError || missing.contains("org.apache.kafka.")) {
+            return incompatible(error);
+        }
+        return new StreamsException(
+                "Stave's state stores failed with " + error
+                        + ". They need io.stave:stave in the same version as the adapter, and its dependencies",
+                error);
+    }
+
     private static String mismatch() {
         return SUPPORTED + "; the class path has version " + version();
     }

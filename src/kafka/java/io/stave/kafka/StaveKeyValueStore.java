@@ -48,6 +48,10 @@ class StaveKeyValueStore extends AbstractStore implements KeyValueStore<Bytes, b
     private <R> QueryResult<R> asRocksDb(QueryResult<R> result) {
         KeyValueIterator<Bytes, byte[]> entries = (KeyValueIterator<Bytes, byte[]>) result.getResult();
         try {
+            // RocksDB is optional, so it may be on the class path while the adapter is a named module.
+            getClass()
+                    .getModule()
+                    .addReads(Class.forName("org.rocksdb.RocksIterator").getModule());
             QueryResult<R> adapted = QueryResult.forResult((R) RocksIteratorAdapter.wrap(name(), entries));
             adapted.setPosition(result.getPosition());
             result.getExecutionInfo().forEach(adapted::addExecutionInfo);

@@ -42,6 +42,13 @@ record ChildJvm(List<String> classPath) {
 
     /** Returns the program's output. Its temporary files go to {@code scratch}. */
     String run(Path scratch, int exitCode, Class<?> program, String... arguments) throws Exception {
+        List<String> launch = new ArrayList<>(List.of(program.getName()));
+        launch.addAll(List.of(arguments));
+        return run(scratch, exitCode, launch);
+    }
+
+    /** As above, with the arguments of {@code java} that follow the class path. */
+    String run(Path scratch, int exitCode, List<String> launch) throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
@@ -49,9 +56,8 @@ record ChildJvm(List<String> classPath) {
                 "-Djava.io.tmpdir=" + scratch,
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
                 "-cp",
-                String.join(File.pathSeparator, classPath),
-                program.getName()));
-        command.addAll(List.of(arguments));
+                String.join(File.pathSeparator, classPath)));
+        command.addAll(launch);
         Path log = Files.createTempFile(scratch, "child", ".log");
         Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
