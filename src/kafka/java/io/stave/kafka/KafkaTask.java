@@ -54,6 +54,15 @@ final class KafkaTask {
         return changelog;
     }
 
+    /** The changelog's topic. Empty if there is none, or if the name is only the placeholder of a mock context. */
+    String topic() {
+        try {
+            return changelog != null && isReal(manager()) ? changelog.topic() : "";
+        } catch (ReflectiveOperationException | InaccessibleObjectException e) {
+            throw KafkaRelease.incompatible(e);
+        }
+    }
+
     boolean global() {
         return context instanceof GlobalProcessorContextImpl; // taskType() fails without a state manager
     }
@@ -88,7 +97,7 @@ final class KafkaTask {
         }
         try {
             StateManager manager = manager();
-            if (!(manager instanceof ProcessorStateManager || manager instanceof GlobalStateManagerImpl)) {
+            if (manager == null || !isReal(manager)) {
                 return null;
             }
             Field field = field(manager.getClass(), "checkpointFile");
@@ -101,6 +110,10 @@ final class KafkaTask {
         } catch (ReflectiveOperationException | InaccessibleObjectException e) {
             throw KafkaRelease.incompatible(e);
         }
+    }
+
+    private static boolean isReal(@Nullable StateManager manager) {
+        return manager instanceof ProcessorStateManager || manager instanceof GlobalStateManagerImpl;
     }
 
     private @Nullable StateManager manager() throws ReflectiveOperationException {

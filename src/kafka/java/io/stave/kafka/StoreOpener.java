@@ -6,7 +6,6 @@ import io.stave.Stave;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Map;
-import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,9 +30,8 @@ final class StoreOpener {
         this.files = files;
         this.layout = layout;
         this.task = task;
-        TopicPartition changelog = task.changelog();
-        this.logged = changelog != null;
-        this.topic = changelog == null ? "" : changelog.topic();
+        this.logged = task.changelog() != null;
+        this.topic = task.topic();
     }
 
     Opened open(Options options) throws IOException {
@@ -109,7 +107,7 @@ final class StoreOpener {
 
     /** A store that gets a changelog of its own keeps its data, because that changelog starts empty. */
     private boolean mayHoldAnotherTopic(Checkpoint checkpoint) {
-        if (!logged || checkpoint.topic.equals(topic)) {
+        if (topic.isEmpty() || checkpoint.topic.equals(topic)) {
             return false;
         }
         boolean ownChangelog = topic.endsWith("-" + files.name() + "-changelog");
@@ -144,7 +142,7 @@ final class StoreOpener {
                 }
             }
         }
-        if (logged) {
+        if (!topic.isEmpty()) {
             checkpoint.topic = topic;
         }
         byte[] upgraded = checkpoint.encode();

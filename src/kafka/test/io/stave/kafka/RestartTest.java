@@ -124,6 +124,19 @@ class RestartTest {
         }
     }
 
+    /** Kafka's MockProcessorContext reports one placeholder as the changelog of every store. */
+    @Test
+    void changelogOfAMockContextIsNotAChangedTopic() {
+        for (String topic : List.of("first", "second")) {
+            try (TestTask task = new TestTask(directory)) {
+                task.context.addChangelogForStore("store", topic);
+                KeyValueStore<Bytes, byte[]> store = task.keyValues("store");
+                putAndCommit(store, topic, 0);
+                assertArrayEquals(bytes("first"), store.get(key("first")));
+            }
+        }
+    }
+
     @Test
     void offsetsOfAnOldCheckpointFileAreNotAdopted() {
         try (TestTask task = new TestTask(directory)) {
