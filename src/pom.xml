@@ -79,7 +79,8 @@
       <dependency>
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
-        <version>1.6.0-3</version>
+        <!-- 1.6 unpacks its native library in a way that ZstdLibrary cannot redirect or clean up. -->
+        <version>1.5.7-28</version>
       </dependency>
       <dependency>
         <groupId>com.google.errorprone</groupId>

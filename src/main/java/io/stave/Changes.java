@@ -86,7 +86,7 @@ public interface Changes {
      * @since 0.4
      */
     default Cursor resume(String token) {
-        throw new UnsupportedOperationException("this change feed does not support resume tokens");
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement Changes.resume");
     }
 
     /** A position in the change feed. Not thread-safe, except for {@link #close()}. */
@@ -122,7 +122,7 @@ public interface Changes {
          * @since 0.4
          */
         default String token() {
-            throw new UnsupportedOperationException("this cursor does not support resume tokens");
+            throw new UnsupportedOperationException(getClass().getName() + " does not implement Changes.Cursor.token");
         }
 
         /**

@@ -33,9 +33,9 @@ public final class Durability {
     private static final Duration MAX_INTERVAL = Duration.ofHours(1);
 
     /**
-     * The write and all writes before it are fsynced before it is acknowledged (I1). It is not visible until then, so a
-     * crash never undoes a value that a call has returned (I2). Only the function of a {@link Transaction} or an update
-     * can see it earlier. Concurrent writers share an fsync.
+     * The write and all writes before it are fsynced before it is acknowledged. It is not visible until then, so a
+     * crash never undoes a value that a call has returned. Only the function of a {@link Transaction} or an update can
+     * see it earlier. Concurrent writers share an fsync.
      */
     public static final Durability SYNC = new Durability(Kind.SYNC, Duration.ZERO);
 

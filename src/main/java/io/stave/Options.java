@@ -300,7 +300,7 @@ public final class Options {
 
     /**
      * Sets the clock used for expiry and times to live, which is read with millisecond precision. The order of writes
-     * never depends on it (I3).
+     * never depends on it.
      *
      * <p>The system clock ({@link InstantSource#system()} or {@link java.time.Clock#system}) may safely jump forward
      * and back while the store is open. Values are hidden while the clock says they have expired, but are discarded

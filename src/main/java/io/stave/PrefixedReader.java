@@ -104,6 +104,11 @@ final class PrefixedReader implements KeySpaceReader {
         }
 
         @Override
+        public Range startAt(byte[] key) {
+            return new SpaceRange(range.startAt(key(key)));
+        }
+
+        @Override
         public Range descending() {
             return new SpaceRange(range.descending());
         }

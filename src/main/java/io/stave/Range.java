@@ -50,6 +50,19 @@ public interface Range {
      */
     Range after(byte[] key);
 
+    /**
+     * Skips the keys before the given one, in this range's order. So {@code range.startAt(key).first()} is the ceiling
+     * of the key, and {@code range.descending().startAt(key).first()} its floor.
+     *
+     * @param key the first key to keep; it need not exist
+     * @return the rest of this range
+     * @throws UnsupportedOperationException if this is an application's implementation that does not delegate it
+     * @since 0.8
+     */
+    default Range startAt(byte[] key) {
+        throw new UnsupportedOperationException("this implementation of Range does not support startAt");
+    }
+
     /** {@return the same keys in the opposite order} */
     Range descending();
 

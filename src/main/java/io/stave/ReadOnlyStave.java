@@ -28,8 +28,8 @@ package io.stave;
  * on a read-only file system. Its keydir is backed by an unlinked file in the temporary directory. Segments that the
  * writer's merges delete remain readable, and their disk space is freed once the reader has refreshed past them.
  *
- * <p><b>Threads.</b> All methods are thread-safe. Reads never block, not even during a refresh (I11), and a refresh
- * becomes visible to all threads atomically. Interrupts are harmless, and the interrupt flag is preserved (I13).
+ * <p><b>Threads.</b> All methods are thread-safe. Reads never block, not even during a refresh, and a refresh becomes
+ * visible to all threads atomically. Interrupts are harmless, and the interrupt flag is preserved.
  *
  * <p>This interface is not meant to be implemented outside the library; future releases may add methods.
  *

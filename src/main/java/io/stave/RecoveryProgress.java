@@ -13,7 +13,7 @@ package io.stave;
 public interface RecoveryProgress {
     /** The phases of opening a store, in order. Future releases may add phases. */
     enum Phase {
-        /** Examines the files left by the previous process, without modifying them (I10). */
+        /** Examines the files left by the previous process, without modifying them. */
         INSPECT,
         /**
          * Loads the keydir from hints, and scans segments that have no valid hint. Copying a keydir image into memory,

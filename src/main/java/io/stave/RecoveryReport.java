@@ -69,7 +69,7 @@ public record RecoveryReport(
     }
 
     /**
-     * A segment tail that was truncated because it failed verification and was not known to be durable (I4). It held no
+     * A segment tail that was truncated because it failed verification and was not known to be durable. It held no
      * write acknowledged under {@link Durability#SYNC}, unless the disk itself corrupted the last group of writes.
      *
      * @param fileName name of the segment

@@ -101,7 +101,7 @@ public record Stats(
                 recovery,
                 rangeIndex,
                 new Sizes(0, 0),
-                new Transactions(0, 0, 0, 0));
+                new Transactions(0, 0, 0, 0, 0, 0));
     }
 
     /** Creates the statistics of a store without a range index. */
@@ -164,9 +164,12 @@ public record Stats(
      * @param conflicts attempts that were discarded because something that they had read changed
      * @param queuedNanos the total time that calls have waited for conflicting ones, in nanoseconds
      * @param timeouts how often a function lost its place in the queue because it kept others waiting for too long
+     * @param open the number of open {@linkplain TransactionHandle handles}. Each also counts as an open snapshot
+     * @param oldestNanos the age of the oldest handle in nanoseconds, or 0 if none is open
      * @since 0.8
      */
-    public record Transactions(long commits, long conflicts, long queuedNanos, long timeouts) {}
+    public record Transactions(
+            long commits, long conflicts, long queuedNanos, long timeouts, int open, long oldestNanos) {}
 
     /**
      * Disk usage of all segments.

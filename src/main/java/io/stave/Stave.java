@@ -2,7 +2,9 @@ package io.stave;
 
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.transaction.OpenTransaction;
 import io.stave.engine.transaction.RetryLoop;
+import io.stave.engine.transaction.TransactionAttempt;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -43,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * lends to its callback.
  *
  * <p><b>Versions.</b> Every write is assigned a positive version. Versions increase, possibly with gaps, and are never
- * reused, even after a crash (I3).
+ * reused, even after a crash.
  *
  * <p><b>Expiry.</b> A put can set an expiry with {@link WriteOptions#timeToLive} or {@link WriteOptions#expiry}. From
  * that millisecond on, by {@link Options#clock()}, all methods treat the key as deleted. A put without an expiry clears
@@ -51,12 +53,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Durability.</b> A write is acknowledged when its call returns or its future completes normally. From then on it
  * has the {@link Durability} given by {@link WriteOptions#durability()}, or by default {@link Options#durability()}. A
- * result that depends on another thread's pending write is returned only after that write is acknowledged (I2).
+ * result that depends on another thread's pending write is returned only after that write is acknowledged.
  *
  * <p><b>Threads.</b> All methods are thread-safe. Operations on a single key are linearizable, so a read sees every
- * write acknowledged before it. Reads never wait for locks or for the I/O of writes and merges (I11), though they may
- * have to fetch their own pages from disk. The exception is the function of a {@link Transaction} or an update, which
- * also reads pending writes. Interrupts are harmless: the call completes and the interrupt flag is preserved (I13).
+ * write acknowledged before it. Reads never wait for the I/O of writes and merges, though they may have to fetch their
+ * own pages from disk. Gets take no lock; counts and new snapshots wait while a group of writes becomes visible. The
+ * exception is the function of a {@link Transaction} or an update, which also reads pending writes. Interrupts are
+ * harmless: the call completes and the interrupt flag is preserved.
  *
  * <p><b>Exceptions.</b> All exceptions are unchecked, and store failures extend {@link StaveException}.
  *
@@ -415,7 +418,7 @@ public interface Stave extends StaveReader {
      * @param options options for this write
      * @return the result of the last call to the function
      * @throws IllegalStateException if the function itself writes the key in a second call. That write is refused; the
-     *     one from the earlier call stays applied
+     *     one from the earlier call stays applied. Also if other threads write the key during 1,000 calls in a row
      * @since 0.2
      */
     byte @Nullable [] update(byte[] key, UnaryOperator<byte @Nullable []> function, WriteOptions options);
@@ -501,10 +504,10 @@ public interface Stave extends StaveReader {
     // ------------------------------------------------------------------------------------------------- batches
 
     /**
-     * Atomically applies all writes of a batch if all its conditions hold, and otherwise none (I5). After a crash,
-     * either all of the writes are present or none is. Once a read has seen one of them, every later read, on that
-     * thread or one that synchronizes with it, sees the others or newer values; reads do not block for this. Only the
-     * conditions may read from disk.
+     * Atomically applies all writes of a batch if all its conditions hold, and otherwise none. After a crash, either
+     * all of the writes are present or none is. Once a read has seen one of them, every later read, on that thread or
+     * one that synchronizes with it, sees the others or newer values; reads do not block for this. Only the conditions
+     * may read from disk.
      *
      * <p>The durability applies to the batch as a whole, and its versions are consecutive. A failed condition, or the
      * result of a batch that has only conditions, is reported after every write it depends on is acknowledged. An empty
@@ -588,6 +591,35 @@ public interface Stave extends StaveReader {
      */
     default void runInTransaction(Consumer<Transaction> action) {
         runInTransaction(action, WriteOptions.defaults());
+    }
+
+    /**
+     * Begins a serializable transaction that the caller commits or rolls back.
+     *
+     * @return a handle, which the caller must close
+     * @since 0.8
+     */
+    default TransactionHandle begin() {
+        return begin(Isolation.SERIALIZABLE);
+    }
+
+    /**
+     * Begins a transaction that the caller commits or rolls back. {@link TransactionHandle} has an example and the
+     * guarantees.
+     *
+     * @param isolation which concurrent writes make its commit fail
+     * @return a handle, which the caller must close
+     * @throws UnsupportedOperationException if this is an application's implementation that does not delegate it
+     * @since 0.8
+     */
+    default TransactionHandle begin(Isolation isolation) {
+        OpenTransaction open = OpenTransaction.begin(this, Objects.requireNonNull(isolation, "isolation"));
+        TransactionAttempt attempt = open.attempt();
+        return new TransactionHandle(
+                new Transaction(this, attempt, attempt::write, attempt::deleteRange, attempt::hasPassed),
+                open::commit,
+                open::rollback,
+                open::isOpen);
     }
 
     // ------------------------------------------------------------------------------------- asynchronous writes
@@ -830,8 +862,8 @@ public interface Stave extends StaveReader {
 
     /**
      * Merges (compacts) all segments worth merging. Their live records are copied to new segments and the old ones are
-     * deleted, which reclaims dead records and obsolete tombstones (I6, I7). The active segment is sealed first if it
-     * is included. Reads and writes continue during the merge, and concurrent merges run one at a time. Does nothing if
+     * deleted, which reclaims dead records and obsolete tombstones. The active segment is sealed first if it is
+     * included. Reads and writes continue during the merge, and concurrent merges run one at a time. Does nothing if
      * there is nothing to reclaim.
      *
      * <p>Calling this is normally unnecessary, because the store merges incrementally in the background according to

@@ -7,7 +7,7 @@ import java.util.Objects;
  * back. {@link #getCause()} is always the original failure.
  *
  * <p>After a failed fsync the operating system may drop the dirty pages and report success for the next one, so
- * retrying could hide data loss (I8). Durable data remains readable. A write that throws this exception was not
+ * retrying could hide data loss. Durable data remains readable. A write that throws this exception was not
  * acknowledged: after reopening, it is either fully present or absent. To recover, close the store, fix the disk
  * problem, and reopen it.
  *

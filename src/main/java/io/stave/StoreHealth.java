@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param live whether the store is open and serves reads
  * @param recovered whether recovery has finished. Always true for an open store, because {@code open} returns only then
- * @param writable whether writes are accepted: the store is open, has not been stopped by a failure (I8), and its
- *     latest write did not fail in the last ten seconds for lack of a resource such as file descriptors
+ * @param writable whether writes are accepted: the store is open, has not been stopped by a failure, and its latest
+ *     write did not fail in the last ten seconds for lack of a resource such as file descriptors
  * @param lastForceSucceeded whether every fsync since the store was opened has succeeded; a failed one stops the store
  * @param disk the free disk space, or null if the store is closed or the operating system does not report it
  * @param problems the current problems, most severe first, each with its cause and remedy; empty if there are none. Not

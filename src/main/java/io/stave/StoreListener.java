@@ -58,8 +58,7 @@ public interface StoreListener {
     default void diskRoomChanged(DiskRoom room) {}
 
     /**
-     * Called once when the store stops accepting writes because an fsync failed or a write could not be rolled back
-     * (I8).
+     * Called once when the store stops accepting writes because an fsync failed or a write could not be rolled back.
      *
      * @param failure the exception that further writes will throw; its cause is the original failure
      */

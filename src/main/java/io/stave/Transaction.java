@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads and writes several keys atomically, in any key spaces of one store.
  * {@link Stave#transaction(java.util.function.Function)} passes one to a function and commits it when that returns.
+ * {@link Stave#begin()} returns a {@link TransactionHandle} instead, which its caller commits.
  *
  * <pre>{@code
  * boolean booked = store.transaction(tx -> {
@@ -19,6 +20,10 @@ import org.jspecify.annotations.Nullable;
  *     return true;
  * });
  * }</pre>
+ *
+ * <p>In short: the function may run several times, so it should have no side effects. It reads and writes through the
+ * transaction, mostly through the tables that {@code on} returns. The caller acts on its result. The rest of this page
+ * gives the details for functions; where a handle differs, its own page says so.
  *
  * <p><b>Isolation.</b> Transactions are optimistic and serializable, read-only ones included. Writes are buffered, and
  * committed as one {@link Batch} that requires every key read to have the same version still, or still to be absent.
@@ -57,20 +62,24 @@ import org.jspecify.annotations.Nullable;
  * keys or ranges each time, commits within a few attempts. A slower one that keeps another call waiting loses its place
  * for good, and may run out of attempts. Calls on other keys do not wait, and plain writes never do. Those can exhaust
  * the attempts of a transaction if they change what it reads faster than the function runs, and so can keys that keep
- * expiring in a range that it reads. Read such data from a {@link Snapshot}. An interrupt does not end a transaction,
- * and the flag stays set.
+ * expiring in a range that it reads. Read such data from a {@link Snapshot}. Waits are transitive, but functions that
+ * block cost a waiter only one timeout. An interrupt does not end a transaction, and the flag stays set. An attempt
+ * that throws an exception with an {@link InterruptedException} among its causes is not retried, even if its reads were
+ * inconsistent.
  *
  * <p><b>Limits.</b> Those of a batch apply: {@value Stave#MAX_VALUE_LENGTH} bytes per value written, and
- * {@value Stave#MAX_BATCH_BYTES} bytes for all writes and the keys read one by one. The values of those keys stay on
- * the heap until the attempt ends, unless only {@code contains} has read them. An attempt may read from 10,000 cursors.
- * Once closed, each keeps about 400 bytes and five keys, however much it reads and however much is written meanwhile.
- * Arrays are copied in both directions. Methods throw {@link IllegalArgumentException} for a key space of another
- * store, and {@link IllegalStateException} if called by another thread or after the function has returned; so do the
- * ranges, cursors and readers of a transaction.
+ * {@value Stave#MAX_BATCH_BYTES} bytes for all writes and the keys read one by one. The call that would exceed this
+ * throws, and the attempt then cannot commit; only a range delete that is too large just does nothing. Each write takes
+ * about @@HEAP@@ bytes of heap in addition. The values of those keys stay on the heap until the attempt ends, unless
+ * only {@code contains} has read them. Each cursor keeps about 400 bytes and twice its bounds and last key until the
+ * attempt ends, however much it reads and however much is written meanwhile. Beyond 10,000 cursors, that may add up to
+ * another 64 MiB. Arrays are copied in both directions. Methods throw {@link IllegalArgumentException} for a key space
+ * of another store, and {@link IllegalStateException} if called by another thread or after the function has returned;
+ * so do the ranges, cursors and readers of a transaction.
  *
  * @since 0.4
  */
-public final class Transaction implements ReadView {
+public sealed class Transaction implements ReadView permits TransactionHandle {
 
     /** How often the function runs before {@link TransactionConflictException} is thrown. */
     public static final int MAX_ATTEMPTS = 1000;
@@ -105,6 +114,10 @@ public final class Transaction implements ReadView {
         this.reads = reads;
         this.writes = writes;
         this.rangeDeletes = rangeDeletes;
+    }
+
+    Transaction(Transaction other) {
+        this(other.store, other.reads, other.writes, other.rangeDeletes, other.passed);
     }
 
     /**

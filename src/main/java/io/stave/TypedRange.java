@@ -100,6 +100,22 @@ public final class TypedRange<K, V> {
         return with(bounds.after(source.keys().encode(key)));
     }
 
+    /**
+     * Skips the keys before one, in the direction of this range, as {@link Range#startAt} does.
+     *
+     * <pre>{@code
+     * TypedEntry<Instant, Long> floor = prices.range(null, null).descending().startAt(time).first();
+     * }</pre>
+     *
+     * @param key the first key to keep; it need not exist
+     * @return the rest of this range
+     * @since 0.8
+     */
+    public TypedRange<K, V> startAt(K key) {
+        Objects.requireNonNull(key, "key");
+        return with(bounds.startAt(source.keys().encode(key)));
+    }
+
     /** {@return the same keys in the opposite order} */
     public TypedRange<K, V> descending() {
         return with(bounds.reversed());

@@ -6,7 +6,7 @@
  * {@link io.stave.RecoveryReport}, {@link io.stave.MergePlan}, {@link io.stave.MergeReport}) gain components between
  * releases, so use their accessors and do not depend on their constructors.
  *
- * <p>References such as (I1) cite the numbered invariants in {@code docs/DURABILITY.md}.
+ * <p>References such as cite the numbered invariants in {@code docs/DURABILITY.md}.
  *
  * @since 0.1
  */

@@ -1,6 +1,7 @@
 package io.stave;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.engine.Engine;
@@ -49,10 +50,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs seeded transactions, updates and plain writes on several threads, and replays the history on a serial model.
- * Writers are replayed in the order of their versions, and each must read there what it read in the store. A call that
- * only reads, whether it returns or throws, must match some state that existed while it ran. Only acknowledged writes
- * are in the model, so a call that reveals a write which is later undone matches no state.
+ * Runs seeded functions, handles, updates, plain writes and merges on several threads, and replays the history on a
+ * serial model. Writers are replayed in the order of their versions, and each must read there what it read in the
+ * store. A call that only reads, whether it returns or throws, must match some state that existed while it ran. Only
+ * acknowledged writes are in the model, so a call that reveals a write which is later undone matches no state.
  */
 @Tag("proof")
 @ExtendWith(QuietLog.class)
@@ -82,6 +83,7 @@ class SerializabilityTest {
     private final Options options = Options.defaults()
             .segmentLength(1 << 14)
             .mergePolicy(MergePolicy.manual())
+            .keepChanges(Duration.ofDays(1)) // so that merges keep the deletes for addPops
             .clock(new TestClock(NOW));
     private final SimulatedDirectory disk = new SimulatedDirectory();
     private final GateDirectory directory = new GateDirectory(disk);
@@ -107,6 +109,12 @@ class SerializabilityTest {
     private final AtomicInteger ids = new AtomicInteger();
     private final AtomicLong acknowledged = new AtomicLong();
     private final AtomicReference<SimulatedDirectory> crashed = new AtomicReference<>();
+
+    /** A serializable handle between two of its steps, which any thread may take next. */
+    private record Idle(TransactionHandle tx, long earliest, List<Step> reads) {}
+
+    private final Queue<Idle> idle = new ConcurrentLinkedQueue<>();
+    private final AtomicInteger handleCommits = new AtomicInteger();
 
     /** Set from a failed append to the fsync of its rollback, which must not fail too. */
     private final AtomicBoolean undoing = new AtomicBoolean();
@@ -146,7 +154,7 @@ class SerializabilityTest {
         inject(fault, new Random(seed));
         concurrently(thread -> {
             Random random = new Random(seed * THREADS + thread);
-            for (int i = 0; i < 80; i++) {
+            for (int i = 0; i < 120; i++) {
                 try {
                     step(random, fault);
                 } catch (StoreFullException e) {
@@ -168,6 +176,7 @@ class SerializabilityTest {
             states.put(version, new TreeMap<>(model));
         });
         assertEquals(model, data.asMap());
+        assertTrue(fault.stops() || handleCommits.get() > 0, "no handle has committed");
         if (fault == Fault.POWER_CUT) {
             assertSurvived(Objects.requireNonNull(crashed.get()));
         }
@@ -216,7 +225,18 @@ class SerializabilityTest {
 
     private void step(Random random, Fault fault) {
         WriteOptions durability = fault != Fault.POWER_CUT && random.nextInt(3) == 0 ? OS : SYNC;
-        switch (random.nextInt(10)) {
+        switch (random.nextInt(16)) {
+            case 10 -> begin();
+            case 11, 12, 13 -> resume(random, durability);
+            case 14 -> replaceUnderSnapshotIsolation(random, durability);
+            case 15 -> {
+                if (fault == Fault.NONE && random.nextInt(4) == 0) {
+                    store.merge();
+                } else {
+                    begin();
+                    resume(random, durability);
+                }
+            }
             case 0 -> writePlainly(random, durability);
             case 1, 2 -> readOnly(random.nextLong());
             case 3 -> readSingleKey(random);
@@ -308,6 +328,60 @@ class SerializabilityTest {
     private long published() {
         try (Snapshot now = store.snapshot()) {
             return now.version();
+        }
+    }
+
+    private void begin() {
+        long earliest = acknowledged.get();
+        idle.add(new Idle(store.begin(), earliest, new ArrayList<>()));
+    }
+
+    /**
+     * Its reads must match one acknowledged state whether or not it commits, since a caller may act on each at once.
+     */
+    private void resume(Random random, WriteOptions durability) {
+        Idle handle = idle.poll();
+        if (handle == null) {
+            return;
+        }
+        if (random.nextInt(3) == 0) {
+            get(handle.tx, random.nextInt(KEYS), handle.reads);
+        } else {
+            scan(handle.tx, random, handle.reads);
+        }
+        readers.add(new ReadOnly(handle.earliest, published(), List.copyOf(handle.reads)));
+        if (random.nextInt(3) == 0) {
+            idle.add(handle);
+            return;
+        }
+        List<Step> steps = new ArrayList<>(handle.reads);
+        int key = random.nextInt(KEYS);
+        int id = ids.incrementAndGet();
+        handle.tx.put(data, key, id);
+        steps.add(put(key, id));
+        commit(handle.tx, id, steps, durability);
+    }
+
+    /** It writes the one key that it reads, so it must be serializable too. */
+    private void replaceUnderSnapshotIsolation(Random random, WriteOptions durability) {
+        TransactionHandle tx = store.begin(Isolation.SNAPSHOT);
+        List<Step> steps = new ArrayList<>();
+        int key = random.nextInt(KEYS);
+        int id = ids.incrementAndGet();
+        get(tx, key, steps);
+        Thread.yield();
+        tx.put(data, key, id);
+        steps.add(put(key, id));
+        commit(tx, id, steps, durability);
+    }
+
+    private void commit(TransactionHandle tx, int id, List<Step> steps, WriteOptions options) {
+        tx.put(commits, id, id);
+        try {
+            committed(options.durability() == null ? tx.commit() : tx.commit(options.durability()), steps);
+            handleCommits.incrementAndGet();
+        } catch (TransactionConflictException e) {
+            assertFalse(commits.contains(id));
         }
     }
 

@@ -16,7 +16,6 @@ import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.TestClock;
 import io.stave.engine.transaction.Turns;
-import io.stave.engine.write.ReadSet;
 import io.stave.engine.write.WriteRequest;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -469,13 +468,25 @@ class TransactionRangeTest {
     }
 
     @Test
-    void numberOfCursorsIsLimited() {
-        store.runInTransaction(tx -> {
-            for (int i = 0; i < ReadSet.MAX_CURSORS; i++) {
-                tx.prefix(key(10)).first();
-            }
-            assertThrows(IllegalArgumentException.class, () -> all(tx).first());
-        });
+    void cursorsAreLimitedByTheirMemory() {
+        assertTrue(cursorsUntilTheLimit(40) >= 100_000);
+        assertEquals(10_000, cursorsUntilTheLimit(5000));
+    }
+
+    private int cursorsUntilTheLimit(int keyLength) {
+        AtomicInteger cursors = new AtomicInteger();
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> store.runInTransaction(tx -> {
+                    while (cursors.get() < 200_000) {
+                        assertNull(tx.prefix(ByteBuffer.allocate(keyLength)
+                                        .putInt(cursors.get())
+                                        .array())
+                                .first());
+                        cursors.incrementAndGet();
+                    }
+                }));
+        return cursors.get();
     }
 
     @Test

@@ -371,7 +371,7 @@ class TransactionTest {
         run(tx -> tx.put(numbers, "sum", tornSum(tx)));
         numbers.increment("sum", 1);
         assertThrows(ArithmeticException.class, () -> numbers.increment("sum", Long.MAX_VALUE));
-        assertEquals(new Stats.Transactions(2, 1, 0, 0), store.stats().transactions());
+        assertEquals(new Stats.Transactions(2, 1, 0, 0, 0, 0), store.stats().transactions());
     }
 
     @Test

@@ -46,8 +46,8 @@ final class StoreScope {
             entry("segments.SegmentAppender.map", ARGUMENT),
             entry("segments.SegmentWriter.finish", "file.channel.path"),
             entry("segments.StoreLock", FIELD),
-            entry("snapshot.PinnedFiles.retain", "$1.hint.directory.path()"),
-            entry("snapshot.Snapshots", FIELD),
+            entry("segments.PinnedFiles.retain", "$1.hint.directory.path()"),
+            entry("query.snapshot.Snapshots", "$0.store.directory.path()"),
             entry("write.GroupCommit", "$0.log.directory.path()"),
             entry("write.KeydirUpdater.move", "$5.hint.directory.path()"),
             entry("write.WriteQueue", "$0.groupCommit.log.directory.path()"));

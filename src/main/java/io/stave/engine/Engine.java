@@ -79,6 +79,8 @@ public final class Engine extends AbstractStoreReader
                 components.storage.clock,
                 components.events,
                 this::range,
+                components.queries::transactionSnapshot,
+                components.storage.publication::published,
                 this::submit,
                 components.writes.blobs::isBlobLength,
                 new TurnQueue(components.settings.clock(), components.storage.counters.transactions));

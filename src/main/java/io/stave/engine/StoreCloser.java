@@ -1,10 +1,10 @@
 package io.stave.engine;
 
-import io.stave.engine.lock.LockRank;
-import io.stave.engine.lock.Mutex;
 import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
 import io.stave.engine.format.compression.ZstdLibrary;
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.lock.StackGuard;
 import io.stave.engine.segments.Reclaimer;
 import java.io.IOException;

@@ -98,6 +98,11 @@ public record Bounds(byte[] from, byte @Nullable [] to, boolean descending) {
         return new Bounds(from, to, !descending);
     }
 
+    /** The remaining keys from {@code key} on, in scan order. */
+    public Bounds startAt(byte[] key) {
+        return descending ? intersect(null, successor(key)) : intersect(key.clone(), null);
+    }
+
     /** The remaining keys after {@code key}, in scan order. */
     public Bounds after(byte[] key) {
         if (descending) {

@@ -233,6 +233,15 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
     }
 
     private static void transactions(MeterList list) {
+        list.gauge(
+                "stave.transactions.open",
+                "transactions",
+                "Transactions that were begun and have not ended",
+                stats -> stats.transactions().open());
+        list.timeGauge(
+                "stave.transactions.oldest",
+                "How long the oldest transaction has been open",
+                stats -> stats.transactions().oldestNanos());
         list.counter(
                 "stave.transactions.commits",
                 "operations",

@@ -137,10 +137,13 @@ class ExportTest {
             @Override
             public synchronized void write(byte[] bytes, int from, int length) {
                 if (size() == 0) {
-                    try (Stave writer = Stave.open(store, SMALL_BLOBS)) {
-                        writer.put(bytes("replaced"), bytes("b".repeat(2 << 20)));
-                        writer.delete(bytes("deleted"));
-                    }
+                    CompletableFuture.runAsync(() -> {
+                                try (Stave writer = Stave.open(store, SMALL_BLOBS)) {
+                                    writer.put(bytes("replaced"), bytes("b".repeat(2 << 20)));
+                                    writer.delete(bytes("deleted"));
+                                }
+                            })
+                            .join();
                 }
                 super.write(bytes, from, length);
             }

@@ -50,7 +50,7 @@ class CrashTestJarsIT {
     }
 
     @Test
-    void replayFindsTheSameState() throws Exception {
+    void replayFindsTheBugAndARealKillConfirmsIt() throws Exception {
         String output = run(example, 1, "replay");
 
         assertTrue(output.matches("(?s).*FAILED replay after write 1\\s.*confirmed by a real kill.*"), output);

@@ -1,7 +1,5 @@
 package io.stave.engine.backup;
 
-import io.stave.engine.lock.LockRank;
-import io.stave.engine.lock.Mutex;
 import io.stave.CheckpointReport;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
@@ -13,6 +11,8 @@ import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.image.ImageSaver;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.Sealer;
 import io.stave.engine.segments.FilePin;

@@ -1,6 +1,5 @@
 package io.stave.engine.blob;
 
-import io.stave.engine.lock.LockRank;
 import io.stave.BlobUpload;
 import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
@@ -12,6 +11,7 @@ import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.blob.UploadJournal;
 import io.stave.engine.format.blob.UploadJournal.Chunk;
 import io.stave.engine.format.blob.UploadJournal.State;
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,11 +1,11 @@
 package io.stave.engine.blob;
 
-import io.stave.engine.lock.LockRank;
 import io.stave.BlobWriter;
 import io.stave.StoreClosedException;
 import io.stave.engine.blob.BlobCommit.Condition;
 import io.stave.engine.format.blob.BlobOutput;
 import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.io.OutputStream;

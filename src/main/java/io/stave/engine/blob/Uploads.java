@@ -1,6 +1,5 @@
 package io.stave.engine.blob;
 
-import io.stave.engine.lock.LockRank;
 import io.stave.BlobUpload;
 import io.stave.CorruptionException;
 import io.stave.Options;
@@ -13,6 +12,7 @@ import io.stave.engine.format.blob.BlobOutput;
 import io.stave.engine.format.blob.UploadJournal;
 import io.stave.engine.format.blob.UploadJournal.State;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;

@@ -3,6 +3,7 @@ package io.stave.engine.common;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.TableMemory;
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.nio.ByteBuffer;
 import java.util.IdentityHashMap;
@@ -15,7 +16,7 @@ public final class KeydirMemory implements TableMemory {
     private final StoreDirectory directory;
     private final Consumer<Runnable> retire;
 
-    private final Mutex mutex = new Mutex();
+    private final Mutex mutex = new Mutex(LockRank.MEMORY);
 
     // The deallocator of each table. Guarded by the mutex.
     @SuppressWarnings("IdentityHashMapUsage") // buffers are keyed by identity, not content

@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  * The thread pool and timer that all stores share. Threads exit after two idle seconds, or with the last client.
  *
  * <p>The pool has no queue and no limit, because any task may block forever on a disk or in user code. Timers are
- * coarse: one thread runs all clients that are due, and while any is left waiting, each tick adds twice as many threads
- * as the last. The timer thread itself runs clients only if no other thread can be created.
+ * coarse: one thread runs all clients that are due. If some are still waiting at the next tick of the timer, it starts
+ * more threads for them, and doubles their number with each further tick. The timer thread itself runs clients only if
+ * no other thread can be created.
  */
 public final class Scheduler {
 

@@ -11,7 +11,8 @@ public final class TransactionCounters {
     public final LongAdder queuedNanos = new LongAdder();
     public final LongAdder timeouts = new LongAdder();
 
-    public Stats.Transactions stats() {
-        return new Stats.Transactions(commits.sum(), conflicts.sum(), queuedNanos.sum(), timeouts.sum());
+    public Stats.Transactions stats(int open, long oldestNanos) {
+        return new Stats.Transactions(
+                commits.sum(), conflicts.sum(), queuedNanos.sum(), timeouts.sum(), open, oldestNanos);
     }
 }

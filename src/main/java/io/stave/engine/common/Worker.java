@@ -1,8 +1,8 @@
 package io.stave.engine.common;
 
+import io.stave.engine.lock.Interrupts;
 import io.stave.engine.lock.LockOrder;
 import io.stave.engine.lock.LockRank;
-import io.stave.engine.lock.Interrupts;
 import io.stave.engine.lock.Mutex;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;

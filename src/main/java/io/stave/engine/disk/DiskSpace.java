@@ -207,6 +207,11 @@ public final class DiskSpace {
         }
     }
 
+    /** Whether {@link #checkPut} has to ask the file system. Thread-safe. */
+    public boolean checksPuts() {
+        return low;
+    }
+
     /** Throws if there is no space for {@code bytes} of a blob. Thread-safe. */
     public void checkFile(long bytes) throws IOException {
         DiskShares shares = shares();

@@ -1,9 +1,9 @@
 package io.stave.engine.disk;
 
-import io.stave.engine.lock.LockRank;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.segments.Segment;
 import java.io.Closeable;

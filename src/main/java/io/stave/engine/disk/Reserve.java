@@ -1,11 +1,11 @@
 package io.stave.engine.disk;
 
-import io.stave.engine.lock.LockRank;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -36,7 +36,7 @@ public final class Reserve {
     private final StoreLog logger;
     private final long volume;
 
-    private final Mutex mutex = new Mutex(LockRank.FILE);
+    private final Mutex mutex = new Mutex(LockRank.RESERVE);
 
     // Guarded by the mutex; the length may also be read without it.
     private volatile long length;

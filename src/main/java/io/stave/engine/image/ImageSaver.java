@@ -1,7 +1,5 @@
 package io.stave.engine.image;
 
-import io.stave.engine.lock.LockRank;
-import io.stave.engine.lock.Mutex;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
@@ -11,6 +9,8 @@ import io.stave.engine.common.Worker;
 import io.stave.engine.format.image.KeydirImage;
 import io.stave.engine.format.manifest.History;
 import io.stave.engine.keydir.CompactKeydir;
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.EngineContext;
 import io.stave.engine.recovery.KeydirLoad;
 import java.io.IOException;

@@ -11,7 +11,6 @@ public final class IncrementalSyncFile implements WritableFile {
 
     private final WritableFile file;
     private final SyncInterval interval;
-    private long unsynced;
 
     public IncrementalSyncFile(WritableFile file) {
         this(file, new SyncInterval());
@@ -21,6 +20,7 @@ public final class IncrementalSyncFile implements WritableFile {
     public IncrementalSyncFile(WritableFile file, SyncInterval interval) {
         this.file = file;
         this.interval = interval;
+        interval.restart();
     }
 
     @Override
@@ -30,12 +30,9 @@ public final class IncrementalSyncFile implements WritableFile {
 
     @Override
     public void write(ByteBuffer source, long position) throws IOException {
-        unsynced += source.remaining();
+        int bytes = source.remaining();
         file.write(source, position);
-        if (unsynced >= interval.bytes()) {
-            unsynced = 0;
-            interval.sync(file);
-        }
+        interval.written(file, bytes);
     }
 
     @Override
@@ -45,8 +42,7 @@ public final class IncrementalSyncFile implements WritableFile {
 
     @Override
     public void force() throws IOException {
-        unsynced = 0;
-        file.force();
+        interval.force(file);
     }
 
     @Override

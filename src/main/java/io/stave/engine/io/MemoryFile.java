@@ -1,8 +1,8 @@
 package io.stave.engine.io;
 
-import io.stave.engine.lock.LockRank;
 import io.stave.engine.io.MemorySlab.Layout;
 import io.stave.engine.lock.Interrupts;
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.io.Closeable;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.stave.engine.io;
 
-import io.stave.engine.lock.LockOrder;
 import io.stave.engine.lock.Interrupts;
+import io.stave.engine.lock.LockOrder;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,7 +1,7 @@
 package io.stave.engine.io;
 
-import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Interrupts;
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.io.Closeable;
 import java.io.IOException;

@@ -22,6 +22,7 @@ public final class SyncInterval {
     private final LongSupplier clock;
     private int bytes = MIN_BYTES;
     private int maxBytes = MAX_BYTES;
+    private long unsynced;
 
     /** The duration of the last fsync of {@link #MIN_BYTES}. */
     private long baseNanos;
@@ -38,8 +39,33 @@ public final class SyncInterval {
         return bytes;
     }
 
-    /** Fsyncs a file at the end of an interval. */
-    public void sync(WritableFile file) throws IOException {
+    /** The bytes of the current file that have been written since its last fsync. */
+    public long unsynced() {
+        return unsynced;
+    }
+
+    /** Starts to count for another file. */
+    public void restart() {
+        unsynced = 0;
+    }
+
+    /** Counts a write to the current file, and fsyncs that at the end of an interval. */
+    public void written(WritableFile file, int written) throws IOException {
+        unsynced += written;
+        if (unsynced >= bytes) {
+            restart();
+            sync(file);
+        }
+    }
+
+    /** Fsyncs the current file before the interval ends. */
+    public void force(WritableFile file) throws IOException {
+        restart();
+        file.force();
+    }
+
+    /** Fsyncs a file, and adapts the interval to the time that takes. */
+    void sync(WritableFile file) throws IOException {
         long start = clock.getAsLong();
         file.force();
         long nanos = clock.getAsLong() - start;

@@ -1,5 +1,6 @@
 package io.stave.engine.lock;
 
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,13 +16,15 @@ public final class LockOrder {
     /** How many locks of each rank the thread holds. An array, so that a pooled thread keeps no class of ours alive. */
     private static final ThreadLocal<int[]> HELD = ThreadLocal.withInitial(() -> new int[RANKS.length]);
 
+    private static final AtomicReference<@Nullable AssertionError> FIRST_VIOLATION = new AtomicReference<>();
+
     private LockOrder() {}
 
     /** Called before the thread waits for a lock that it does not hold. */
     static void checkWait(LockRank rank) {
         LockRank held = innermost();
         if (held != null && held.compareTo(rank) >= 0) {
-            throw new AssertionError("lock order: a lock of rank " + rank + " is taken inside one of rank " + held);
+            throw violation("a lock of rank " + rank + " is taken inside one of rank " + held);
         }
     }
 
@@ -29,8 +32,19 @@ public final class LockOrder {
     public static void checkIo() {
         LockRank held = CHECKED ? innermost() : null;
         if (held != null && !held.allowsIo()) {
-            throw new AssertionError("lock order: file I/O under a lock of rank " + held);
+            throw violation("file I/O under a lock of rank " + held);
         }
+    }
+
+    private static AssertionError violation(String what) {
+        AssertionError violation = new AssertionError("lock order: " + what);
+        FIRST_VIOLATION.compareAndSet(null, violation);
+        return violation;
+    }
+
+    /** Returns the first violation since the last call, or null. A background thread may have swallowed it. */
+    static @Nullable AssertionError takeViolation() {
+        return FIRST_VIOLATION.getAndSet(null);
     }
 
     static void count(LockRank rank, int change) {

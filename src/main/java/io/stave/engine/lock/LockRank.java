@@ -14,6 +14,7 @@ public enum LockRank {
     DELETION,
     MANIFEST,
     DISK_SPACE,
+    RESERVE,
     SEGMENT,
     FILE,
     PROCESS,

@@ -6,6 +6,7 @@ import io.stave.engine.format.hint.HintBatch;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.io.SyncInterval;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.SegmentTally;
@@ -32,7 +33,6 @@ final class MergeOutput implements Closeable {
     private final OutputHint hint;
     private final SegmentTally tally = new SegmentTally();
     private final SegmentWriter segment;
-    private long unsynced;
 
     /**
      * A finished output.
@@ -57,6 +57,7 @@ final class MergeOutput implements Closeable {
         this.batch = batch;
         this.handle = (int) id;
         this.maxLength = maxLength;
+        context.interval().restart();
         this.hint = new OutputHint(store, progress, id, dictionary != null && dictionary.hasOrigin(id));
         this.segment = SegmentWriter.create(
                 store.directory(), store.manifestEditor().storeId(), id, maxLength, dictionary, this::write);
@@ -69,13 +70,11 @@ final class MergeOutput implements Closeable {
             file.write(copies, position);
             reserved.written();
         }
-        unsynced += bytes;
-        if (unsynced >= context.interval().bytes()) {
-            unsynced = 0;
-            context.interval().sync(file);
-        } else if (unsynced >= BYTES_PER_YIELDING_SYNC && context.yieldsDisk().getAsBoolean()) {
-            unsynced = 0;
-            file.force();
+        SyncInterval interval = context.interval();
+        interval.written(file, bytes);
+        if (interval.unsynced() >= BYTES_PER_YIELDING_SYNC
+                && context.yieldsDisk().getAsBoolean()) {
+            interval.force(file);
         }
     }
 

@@ -1,7 +1,5 @@
 package io.stave.engine.merge;
 
-import io.stave.engine.lock.LockRank;
-import io.stave.engine.lock.Mutex;
 import io.stave.DiskRoom.Level;
 import io.stave.MergePlan;
 import io.stave.MergeReport;
@@ -23,6 +21,8 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.SyncInterval;
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.EngineContext;
 import io.stave.engine.log.Sealer;

@@ -1,7 +1,5 @@
 package io.stave.engine.merge;
 
-import io.stave.engine.lock.LockRank;
-import io.stave.engine.lock.Mutex;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.engine.common.StoreLog;
@@ -11,6 +9,8 @@ import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.write.KeydirUpdater;

@@ -13,6 +13,7 @@ import io.stave.engine.query.range.SortedViews;
 import io.stave.engine.query.range.Timeline;
 import io.stave.engine.query.rangeindex.RangeIndex;
 import io.stave.engine.query.size.SpaceSizes;
+import io.stave.engine.query.snapshot.SnapshotHandle;
 import io.stave.engine.query.snapshot.Snapshots;
 import io.stave.engine.read.ReadContext;
 import io.stave.engine.segments.PinnedFiles;
@@ -50,7 +51,12 @@ public final class Queries implements PublicationListener {
     }
 
     public Snapshot snapshot() {
-        return snapshots.open(keys);
+        return snapshots.open(keys, false);
+    }
+
+    /** Opens a snapshot that warnings and statistics call a transaction. */
+    public SnapshotHandle transactionSnapshot() {
+        return snapshots.open(keys, true);
     }
 
     private long size(Bounds bounds) {

@@ -38,7 +38,7 @@ final class OverlappedReads {
     /** The processor's own prefetcher finds the rest of a longer record. */
     private static final int MAX_TOUCHED_BYTES = 256;
 
-    /** Bounds the work that is wasted on entries which are never used. */
+    /** Bounds the work that is wasted on entries which are never used. A leaf remembers no longer record either. */
     private static final int MAX_READ_BYTES = 2047;
 
     private final RecordReader reader = new RecordReader();

@@ -1,6 +1,5 @@
 package io.stave.engine.read;
 
-import io.stave.engine.lock.LockOrder;
 import io.stave.StoreClosedException;
 import io.stave.engine.common.Counters;
 import io.stave.engine.common.KeyBytes;
@@ -11,6 +10,7 @@ import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.lock.LockOrder;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Overlay;
 import io.stave.engine.segments.ReaderEpoch;

@@ -1,9 +1,9 @@
 package io.stave.engine.read;
 
-import io.stave.engine.lock.LockRank;
-import io.stave.engine.lock.Mutex;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -26,6 +26,10 @@ public record VersionedValue(
         return new VersionedValue(bytes, record.version(), record.expiry(), record);
     }
 
+    public VersionedValue withoutBytes() {
+        return bytes == null ? this : new VersionedValue(null, version, expiry, published);
+    }
+
     public boolean isPresent() {
         return version != Stave.NO_VERSION;
     }

@@ -1,7 +1,5 @@
 package io.stave.engine.readonly;
 
-import io.stave.engine.lock.LockRank;
-import io.stave.engine.lock.Mutex;
 import io.stave.CorruptionException;
 import io.stave.Options;
 import io.stave.RecoveryProgress.Phase;
@@ -26,6 +24,8 @@ import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.KeyHash;
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.read.BlobFiles;
 import io.stave.engine.read.ReadContext;
 import io.stave.engine.read.ReadPath;

@@ -1,10 +1,10 @@
 package io.stave.engine.recovery;
 
-import io.stave.engine.lock.LockRank;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.StoreIOException;
 import io.stave.engine.common.Scheduler;
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,7 +1,5 @@
 package io.stave.engine.recovery;
 
-import java.util.HashMap;
-import java.util.Map;
 import io.stave.CorruptionException;
 import io.stave.StoreIOException;
 import io.stave.engine.common.StoreLog;
@@ -18,8 +16,10 @@ import io.stave.engine.segments.RecordReader;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;

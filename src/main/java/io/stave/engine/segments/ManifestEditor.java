@@ -1,6 +1,5 @@
 package io.stave.engine.segments;
 
-import io.stave.engine.lock.LockRank;
 import io.stave.StaveException;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.Failures;
@@ -12,6 +11,7 @@ import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.util.ArrayList;

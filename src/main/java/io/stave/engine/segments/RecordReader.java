@@ -1,6 +1,5 @@
 package io.stave.engine.segments;
 
-import io.stave.engine.lock.LockOrder;
 import io.stave.CorruptionException;
 import io.stave.KeyCollisionException;
 import io.stave.StoreIOException;
@@ -12,6 +11,7 @@ import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.MappedCopy;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.lock.LockOrder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

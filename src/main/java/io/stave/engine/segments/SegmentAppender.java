@@ -1,7 +1,5 @@
 package io.stave.engine.segments;
 
-import io.stave.engine.lock.LockRank;
-import io.stave.engine.lock.Mutex;
 import io.stave.engine.format.segment.Digest;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
@@ -12,6 +10,8 @@ import io.stave.engine.io.PageCache;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,6 +1,5 @@
 package io.stave.engine.segments;
 
-import io.stave.engine.lock.LockRank;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.hint.HintReader;
@@ -14,6 +13,7 @@ import io.stave.engine.io.FileWindow;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.KeyHash;
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;

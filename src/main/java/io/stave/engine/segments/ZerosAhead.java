@@ -1,8 +1,8 @@
 package io.stave.engine.segments;
 
-import io.stave.engine.lock.LockRank;
 import io.stave.engine.io.PageCache;
 import io.stave.engine.io.WritableFile;
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -71,6 +71,7 @@ public final class StatsReport {
                 queries.snapshots().stats(),
                 queries.indexStats(),
                 queries.sizeStats(),
+                queries.snapshots().transactionStats(counters.transactions),
                 new Stats.BackPressure(controller.lastWaitNanos(), controller.totalWaitNanos()));
     }
 
@@ -88,6 +89,7 @@ public final class StatsReport {
                 NO_SNAPSHOTS,
                 NO_INDEX,
                 NO_SIZES,
+                counters.transactions.stats(0, 0),
                 NO_PRESSURE);
     }
 
@@ -103,6 +105,7 @@ public final class StatsReport {
             Stats.Snapshots snapshots,
             Stats.RangeIndex index,
             Stats.Sizes sizes,
+            Stats.Transactions transactions,
             Stats.BackPressure backPressure) {
         List<SegmentStats> list = segments.list().stream().map(Segment::stats).toList();
         return new Stats(
@@ -128,7 +131,7 @@ public final class StatsReport {
                 recovery.get(),
                 index,
                 sizes,
-                counters.transactions.stats());
+                transactions);
     }
 
     private Stats.Space space(LiveSegments segments, List<SegmentStats> list, long pinnedBySnapshots) {

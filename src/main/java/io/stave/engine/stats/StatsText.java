@@ -89,7 +89,7 @@ final class StatsText {
         try {
             return component.getAccessor().invoke(metrics);
         } catch (IllegalAccessException | InvocationTargetException e) {
-            throw new LinkageError(component + " of a public record", e);
+            throw new LinkageError("cannot read the statistic " + component, e);
         }
     }
 }

@@ -9,6 +9,22 @@ import java.util.Map;
 /** The store as one {@link TransactionAttempt} uses it. It remembers the attempt's reads in order to validate them. */
 sealed interface Backend extends AutoCloseable permits EngineBackend, ApiBackend {
 
+    /** What the attempt has to keep of the keys that it reads one by one. */
+    enum Memory {
+        /** The store may change, and a repeated read must not. */
+        VALUES,
+        /** Only which keys are already conditions of the commit. */
+        VERSIONS,
+        NOTHING
+    }
+
+    default Memory memory() {
+        return Memory.VALUES;
+    }
+
+    /** Throws if the attempt can no longer commit, because of something other than a conflict. */
+    default void ensureOpen() {}
+
     ExpiryClock clock();
 
     /** Reads a key for the first time. The array is retained. */

@@ -20,7 +20,7 @@ import java.util.Map;
 
 /** Runs an attempt on the engine, where it reads pending writes and can read ranges. */
 @SuppressWarnings("ByteBufferBackingArray") // keys wrap whole arrays
-final class EngineBackend implements Backend {
+sealed class EngineBackend implements Backend permits SnapshotBackend {
 
     private final TransactionContext context;
     private final ReadSet reads;
@@ -29,6 +29,7 @@ final class EngineBackend implements Backend {
     private final boolean isUpdate;
 
     private long lastVersionRead;
+    private long committedVersion;
 
     EngineBackend(TransactionContext context, boolean isUpdate) {
         this.context = context;
@@ -38,6 +39,16 @@ final class EngineBackend implements Backend {
 
     ReadSet reads() {
         return reads;
+    }
+
+    /** Called before a cursor reads anything. */
+    ReadSet.Started startCursor(Bounds bounds) {
+        return reads.watch(bounds);
+    }
+
+    /** The version of the last record that {@link #commit} has written, or 0. */
+    long committedVersion() {
+        return committedVersion;
     }
 
     StoreRange published(Bounds bounds) {
@@ -81,7 +92,10 @@ final class EngineBackend implements Backend {
             }
             records.add(record(KeyBytes.of(key), write.getValue(), now, durability));
         }
-        return submit(WriteRequest.commit(reads, records, !isUpdate, durability, onAdmission));
+        WriteRequest request = WriteRequest.commit(reads, records, !isUpdate, durability, onAdmission);
+        boolean applied = submit(request);
+        committedVersion = applied && !records.isEmpty() ? request.result().version(records.size() - 1) : 0;
+        return applied;
     }
 
     private Write record(KeyBytes key, BufferedWrite write, long now, Durability durability) {

@@ -97,7 +97,7 @@ final class Footprint {
     }
 
     @SuppressWarnings("ByteBufferBackingArray") // an attempt wraps whole arrays
-    private static List<Bounds> union(Set<ByteBuffer> keys, List<Bounds> ranges) {
+    static List<Bounds> union(Set<ByteBuffer> keys, List<Bounds> ranges) {
         List<Bounds> all = new ArrayList<>(ranges);
         keys.forEach(key -> all.add(Bounds.only(key.array())));
         all.removeIf(Bounds::isEmpty);

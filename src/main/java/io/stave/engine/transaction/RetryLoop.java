@@ -92,6 +92,12 @@ public final class RetryLoop {
         return new RetryLoop(store, true, options).<byte @Nullable []>run(new Update(key, function, options));
     }
 
+    /** The turn of the innermost call whose function this thread is running, or null. */
+    static TurnQueue.@Nullable Turn currentTurn() {
+        RetryLoop running = CURRENT.get();
+        return running == null ? null : running.turn;
+    }
+
     private <R extends @Nullable Object> R run(Function<TransactionAttempt, R> function) {
         StackGuard.ensureRoom();
         Object jfrEvent = JfrEvents.beginTransaction();
@@ -118,7 +124,8 @@ public final class RetryLoop {
                         : "Write through Transaction.on or Transaction.put instead.");
         while (true) {
             TransactionAttempt attempt = new TransactionAttempt(
-                    context == null ? new ApiBackend(store) : new EngineBackend(context, isUpdate));
+                    context == null ? new ApiBackend(store) : new EngineBackend(context, isUpdate),
+                    Thread.currentThread());
             Throwable failure = null;
             try (attempt) {
                 boolean returned = false;

@@ -17,6 +17,7 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,16 +25,23 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of the function of a transaction or update: what it has read, and its buffered writes. {@link Transaction}
- * wraps it.
+ * One run of the function of a transaction or update, or the whole life of a handle: what it has read, and its buffered
+ * writes. {@link Transaction} wraps it.
  */
 public final class TransactionAttempt implements ReadView, AutoCloseable {
 
+    static final String HANDLE_ENDED = "the transaction has ended: it was committed or rolled back";
+
     private final Backend backend;
-    private final Thread owner = Thread.currentThread();
+
+    /** The thread that runs the function, or null for a handle. */
+    private final @Nullable Thread owner;
+
     private final Map<ByteBuffer, VersionedValue> reads = new HashMap<>();
     private final WriteBuffer writes = new WriteBuffer();
-    private final List<TransactionCursor<?>> cursors = new ArrayList<>();
+
+    /** The open cursors of a function. Those of a handle may be in use while another thread rolls it back. */
+    private final Set<TransactionCursor<?>> cursors = new HashSet<>();
 
     /** The size of {@link #reads}, as a batch counts its conditions. */
     private long readBytes;
@@ -44,10 +52,10 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
     /** The size that a read or write would have given the attempt, if that was over the limit, or else 0. */
     private long refusedBytes;
 
-    private boolean ended;
+    private volatile boolean ended;
 
-    /** Starts an attempt on this thread. */
-    TransactionAttempt(Backend backend) {
+    TransactionAttempt(Backend backend, @Nullable Thread owner) {
+        this.owner = owner;
         this.backend = backend;
     }
 
@@ -167,8 +175,15 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
         try {
             return function.apply(this);
         } finally {
-            ended = true;
-            cursors.forEach(TransactionCursor::close);
+            end();
+        }
+    }
+
+    /** Rejects all further reads and writes. */
+    void end() {
+        ended = true;
+        if (!cursors.isEmpty()) {
+            List.copyOf(cursors).forEach(TransactionCursor::close);
         }
     }
 
@@ -187,7 +202,9 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
             throw new IllegalArgumentException("the writes of the transaction and the keys that it has read take "
                     + refusedBytes + " bytes, which exceeds the limit of " + Stave.MAX_BATCH_BYTES
                     + ", so nothing is written. Split it into several, or use a snapshot for the reads"
-                    + (cursors.isEmpty() ? "" : ". Note that a cursor also returns the keys that are put ahead of it"));
+                    + (rangesRead() == null
+                            ? ""
+                            : ". Note that a cursor also returns the keys that are put ahead of it"));
         }
     }
 
@@ -270,7 +287,13 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
 
     /** Closes the cursor at the latest when the function returns. */
     void opened(TransactionCursor<?> cursor) {
-        cursors.add(cursor);
+        if (owner != null) {
+            cursors.add(cursor);
+        }
+    }
+
+    void closed(TransactionCursor<?> cursor) {
+        cursors.remove(cursor);
     }
 
     WriteBuffer writes() {
@@ -278,12 +301,16 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
     }
 
     void ensureUsable() {
-        if (!owner.equals(Thread.currentThread())) {
+        if (owner != null && !owner.equals(Thread.currentThread())) {
             throw new IllegalStateException("a transaction may be used only by the thread that runs its function");
         }
         if (ended) {
-            throw new IllegalStateException("the transaction has ended: it may be used only inside its function");
+            throw new IllegalStateException(
+                    owner == null
+                            ? HANDLE_ENDED
+                            : "the transaction has ended: it may be used only inside its function");
         }
+        backend.ensureOpen();
     }
 
     static @Nullable Entry entry(byte[] key, VersionedValue value) {
@@ -309,6 +336,9 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
     }
 
     private VersionedValue stored(byte[] key, boolean withValue) {
+        if (backend.memory() == Backend.Memory.NOTHING) {
+            return backend.reread(key, withValue);
+        }
         VersionedValue known = reads.get(ByteBuffer.wrap(key));
         if (known != null && (!withValue || !known.isPresent() || known.bytes() != null)) {
             return known;
@@ -323,7 +353,7 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
         } else {
             inconsistent |= value.version() != known.version();
         }
-        reads.put(ByteBuffer.wrap(copy), value);
+        reads.put(ByteBuffer.wrap(copy), backend.memory() == Backend.Memory.VALUES ? value : value.withoutBytes());
         return value;
     }
 

@@ -60,7 +60,7 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
     }
 
     private Merge start() {
-        Merge started = new Merge(range.store().reads().watch(range.bounds()));
+        Merge started = new Merge(range.store().startCursor(range.bounds()));
         range.attempt().opened(this);
         merge = started;
         return started;
@@ -90,6 +90,7 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
             merge.published.close();
             merge.watch.finish();
             merge = null;
+            range.attempt().closed(this);
         }
     }
 

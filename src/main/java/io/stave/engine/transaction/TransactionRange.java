@@ -74,6 +74,11 @@ record TransactionRange(TransactionAttempt attempt, EngineBackend store, Bounds 
     }
 
     @Override
+    public Range startAt(byte[] key) {
+        return new TransactionRange(attempt, store, bounds.startAt(key));
+    }
+
+    @Override
     public Range descending() {
         return new TransactionRange(attempt, store, bounds.reversed());
     }

@@ -2,7 +2,9 @@ package io.stave.engine.write;
 
 import io.stave.Stave;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -73,28 +75,40 @@ public final class DirectWriteGuard {
         }
     }
 
-    /** Records a request that this thread is about to apply, or refuses it with a {@link RefusedException}. */
-    static void check(WriteQueue store, WriteRequest request) {
-        check(CURRENT.get(), store, request);
+    /** A write of a key that a function on this thread has read. */
+    record Hit(DirectWriteGuard guard, ByteBuffer key, boolean invalidates) {}
+
+    /** Finds the hits of a request. That searches all ranges of the functions, so it comes before the writers' lock. */
+    static List<Hit> examine(WriteQueue store, WriteRequest request) {
+        List<Hit> hits = List.of();
+        for (DirectWriteGuard guard = CURRENT.get(); guard != null; guard = guard.outer) {
+            if (store.equals(guard.store)) {
+                hits = guard.addHits(request, new ArrayList<>(hits));
+            }
+        }
+        return hits;
     }
 
-    private static void check(@Nullable DirectWriteGuard guard, WriteQueue store, WriteRequest request) {
-        if (guard == null) {
-            return;
-        }
-        boolean watched = store.equals(guard.store);
-        if (watched) {
-            request.forEachKey(guard::refuseIfRepeated);
-        }
-        check(guard.outer, store, request); // before recording, because an outer guard may refuse too
-        if (watched) {
-            request.forEachKey(guard::record);
-        }
+    private List<Hit> addHits(WriteRequest request, List<Hit> hits) {
+        request.forEachKey((key, put) -> {
+            Long version = versionRead.apply(key);
+            if (version != null) {
+                ByteBuffer copy = ByteBuffer.allocate(key.remaining()).put(key.duplicate());
+                hits.add(new Hit(this, copy.flip(), put || version != Stave.NO_VERSION));
+            }
+        });
+        return hits;
     }
 
-    private void refuseIfRepeated(ByteBuffer key, boolean put) {
-        if ((earlierAttempts.containsKey(key) || invalidatedAttempts >= MAX_INVALIDATED_ATTEMPTS)
-                && invalidates(key, put)) {
+    /** Records the hits of a request that is about to be applied, or refuses it with a {@link RefusedException}. */
+    static void check(List<Hit> hits) {
+        hits.forEach(hit -> hit.guard.refuseIfRepeated(hit));
+        hits.forEach(hit -> hit.guard.record(hit));
+    }
+
+    private void refuseIfRepeated(Hit hit) {
+        if (hit.invalidates
+                && (earlierAttempts.containsKey(hit.key) || invalidatedAttempts >= MAX_INVALIDATED_ATTEMPTS)) {
             int applied = sum(earlierAttempts) + sum(thisAttempt);
             throw new RefusedException("Write refused: the function has read a key and writes it directly to the"
                     + " store, so every retry would conflict and repeat the write. "
@@ -103,18 +117,12 @@ public final class DirectWriteGuard {
         }
     }
 
-    private void record(ByteBuffer key, boolean put) {
-        if (invalidates(key, put)) {
-            thisAttempt.merge(
-                    ByteBuffer.allocate(key.remaining()).put(key.duplicate()).flip(), 1, Integer::sum);
+    private void record(Hit hit) {
+        if (hit.invalidates) {
+            thisAttempt.merge(hit.key, 1, Integer::sum);
         } else {
-            thisAttempt.remove(key); // a key that was read as absent is absent again
+            thisAttempt.remove(hit.key); // a key that was read as absent is absent again
         }
-    }
-
-    private boolean invalidates(ByteBuffer key, boolean put) {
-        Long version = versionRead.apply(key);
-        return version != null && (put || version != Stave.NO_VERSION);
     }
 
     private static int sum(Map<ByteBuffer, Integer> writes) {

@@ -1,6 +1,5 @@
 package io.stave.engine.write;
 
-import java.util.function.BooleanSupplier;
 import io.stave.StaveException;
 import io.stave.StoreFailedException;
 import io.stave.StoreIOException;
@@ -21,6 +20,7 @@ import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.Segment;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -124,13 +124,11 @@ public final class GroupCommit {
         }
     }
 
-    /** Returns the failure for a request that contains puts if there is no disk space for them, or else null. */
+    /** Returns the failure for this many bytes of puts if there is no disk space for them, or else null. */
     @Nullable
-    StaveException checkRoom(WriteRequest request) {
+    StaveException checkRoom(int bytes) {
         try {
-            if (!request.onlyDeletes()) {
-                log.checkPut(request.bytes());
-            }
+            log.checkPut(bytes);
             return null;
         } catch (StaveException e) {
             return e;

@@ -21,6 +21,9 @@ final class PendingWrites {
     /** Sorting this many keys holds the lock for about a millisecond. */
     private static final int MAX_SORTED_RECORDS = 4096;
 
+    /** Removing this many watches holds it for less than that. */
+    private static final int WATCHES_PER_LOCK = 1024;
+
     /**
      * The latest pending record of a key.
      *
@@ -102,11 +105,18 @@ final class PendingWrites {
     }
 
     void unwatch(List<RangeWatch> ended) {
-        lock.lock();
-        try {
-            watches.removeAll(ended);
-        } finally {
-            lock.unlock();
+        for (int from = 0; from < ended.size(); from += WATCHES_PER_LOCK) {
+            if (from > 0) {
+                lock.yieldToWaiters();
+            }
+            lock.lock();
+            try {
+                for (int i = from; i < Math.min(ended.size(), from + WATCHES_PER_LOCK); i++) {
+                    watches.remove(ended.get(i));
+                }
+            } finally {
+                lock.unlock();
+            }
         }
     }
 

@@ -1,7 +1,7 @@
 package io.stave.engine.write;
 
-import io.stave.engine.lock.LockRank;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.segments.Segment;
 

@@ -18,9 +18,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RangeWatch extends IntervalTree.Node {
 
+    /** The objects of a watch, apart from the bytes of its keys. */
+    private static final int OVERHEAD = 400;
+
+    final ReadSet owner;
     private final Bounds bounds;
 
-    // Used only by the transaction's thread.
+    // Used only by the transaction.
     private byte @Nullable [] last;
     private boolean readAll;
     private boolean finished;
@@ -28,14 +32,24 @@ public final class RangeWatch extends IntervalTree.Node {
     /** Whether a write has cut the unchanged part off. Guarded by the {@link WriteQueue} lock. */
     boolean changed;
 
-    RangeWatch(Bounds bounds) {
+    RangeWatch(Bounds bounds, ReadSet owner) {
         super(bounds);
+        this.owner = owner;
         this.bounds = bounds;
     }
 
     /** Records that everything up to and including the key has been read. The array is retained. */
     public void reached(byte[] key) {
+        owner.watchBytes += 2L * (key.length - (last == null ? 0 : last.length));
         last = key;
+    }
+
+    /**
+     * The estimated memory before anything is read. Each key counts twice, for the copy that a write or commit makes.
+     */
+    long bytes() {
+        byte[] to = bounds.to();
+        return OVERHEAD + 2L * (bounds.from().length + (to == null ? 0 : to.length));
     }
 
     /** Records that the whole range has been read. */

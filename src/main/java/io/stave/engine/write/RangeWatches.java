@@ -1,6 +1,7 @@
 package io.stave.engine.write;
 
 import io.stave.internal.Bounds;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -15,10 +16,8 @@ final class RangeWatches {
         unchanged.add(watch);
     }
 
-    void removeAll(List<RangeWatch> watches) {
-        for (int i = 0; i < watches.size(); i++) { // no iterator, so that it works on a full heap
-            unchanged.remove(watches.get(i));
-        }
+    void remove(RangeWatch watch) {
+        unchanged.remove(watch);
     }
 
     /**
@@ -29,25 +28,30 @@ final class RangeWatches {
         if (unchanged.isEmpty()) {
             return;
         }
-        List<RangeWatch> own = request.watches();
-        removeAll(own);
+        List<RangeWatch> own = new ArrayList<>();
         try {
-            if (!unchanged.isEmpty()) {
-                request.forEachKey((buffer, put) -> {
+            request.forEachKey((buffer, put) -> {
+                if (!unchanged.isEmpty()) {
                     byte[] key = new byte[buffer.remaining()];
                     buffer.get(buffer.position(), key);
-                    report(key);
-                });
-            }
+                    report(key, request, own);
+                }
+            });
         } finally {
-            for (int i = 0; i < own.size(); i++) {
+            for (int i = 0; i < own.size(); i++) { // no iterator, so that it works on a full heap
                 unchanged.add(own.get(i));
             }
         }
     }
 
-    private void report(byte[] key) {
+    /** Moves the request's own watches of the key to a list, so that the search finds the others. */
+    private void report(byte[] key, WriteRequest request, List<RangeWatch> own) {
         while (unchanged.find(key) instanceof RangeWatch watch) {
+            if (request.isCommitOf(watch.owner)) {
+                own.add(watch);
+                unchanged.remove(watch);
+                continue;
+            }
             Bounds rest = watch.interval.before(key); // first, because it may run out of memory
             unchanged.remove(watch);
             watch.interval = rest;

@@ -22,18 +22,27 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>A request with this condition finishes only after those pending writes have, so its caller learns nothing that a
- * crash could undo (I2). Used only by the attempt's thread.
+ * crash could undo (I2). Used by one thread at a time.
  */
 public final class ReadSet implements AutoCloseable {
 
-    /** Bounds the memory of a transaction, and the time for which its commit holds the writers' lock. */
-    public static final int MAX_CURSORS = 10_000;
+    /** The memory that the watches may take: enough for 100,000 cursors whose keys have up to 40 bytes. */
+    private static final long MAX_WATCH_BYTES = 64 << 20;
+
+    /** This many watches are admitted however long their keys are. */
+    private static final int MIN_WATCHES = 10_000;
 
     private final WriteQueue queue;
     private final ReadPath reads;
     private final ExpiryClock clock;
     private final List<Write> conditions = new ArrayList<>();
     private final List<RangeWatch> watches = new ArrayList<>();
+
+    /** The estimated memory of the watches. They add their last keys themselves. */
+    long watchBytes;
+
+    /** Whether the write queue reports to the watches. */
+    private boolean watching;
 
     // In epoch milliseconds.
     private long lastRead = Long.MIN_VALUE;
@@ -54,10 +63,19 @@ public final class ReadSet implements AutoCloseable {
 
     /** Reads a key, and requires it to keep its version. The array is retained. */
     public VersionedValue read(byte[] key, boolean withValue) {
-        KeyBytes bytes = KeyBytes.of(key);
         VersionedValue value = peek(key, withValue);
-        conditions.add(Write.unchanged(bytes, reads.fingerprint(bytes), value));
+        require(key, value);
         return value;
+    }
+
+    /** Requires a key to have the version of an earlier read. The array is retained. */
+    public void require(byte[] key, VersionedValue read) {
+        KeyBytes bytes = KeyBytes.of(key);
+        conditions.add(Write.unchanged(bytes, reads.fingerprint(bytes), read));
+    }
+
+    public void clearConditions() {
+        conditions.clear();
     }
 
     /** Reads a key that a condition or a watch already covers. */
@@ -91,17 +109,52 @@ public final class ReadSet implements AutoCloseable {
 
     /** Starts to watch a range. Must be called before its cursor reads anything. */
     public Started watch(Bounds bounds) {
-        if (watches.size() == MAX_CURSORS) {
-            throw new IllegalArgumentException("a transaction may read at most " + MAX_CURSORS
-                    + " ranges, and each first() or count() is one: use a cursor, first(n) or deleteRange");
+        RangeWatch watch = track(bounds, true).watch();
+        return new Started(watch, register(watch));
+    }
+
+    /**
+     * Like {@link #watch}, but no write is reported. If {@code kept}, what the cursor reads is among the
+     * {@link #parts}.
+     */
+    public Started track(Bounds bounds, boolean kept) {
+        RangeWatch watch = new RangeWatch(bounds, this);
+        if (kept) {
+            if (watches.size() >= MIN_WATCHES && watchBytes > MAX_WATCH_BYTES) {
+                throw new IllegalArgumentException(
+                        "the " + watches.size() + " ranges that the transaction has read take"
+                                + " the limit of " + MAX_WATCH_BYTES
+                                + " bytes, and each first() or count() is one: use a cursor,"
+                                + " first(n) or deleteRange, or begin a transaction with Isolation.SNAPSHOT");
+            }
+            watchBytes += watch.bytes();
+            watches.add(watch);
         }
-        RangeWatch watch = new RangeWatch(bounds);
+        return new Started(watch, PendingKeys.NONE);
+    }
+
+    /** Forgets the tracked ranges, which were read at this clock time, so that they can be watched instead. */
+    public void restartRanges(long time) {
+        assert !watching;
+        watches.clear();
+        lastRead = time;
+    }
+
+    /** Requires that no key of a range is written from now on. Returns the writes that are pending. */
+    public PendingKeys watchWhole(Bounds bounds) {
+        RangeWatch watch = new RangeWatch(bounds, this);
+        watch.reachedEnd();
         watches.add(watch);
+        return register(watch);
+    }
+
+    private PendingKeys register(RangeWatch watch) {
+        watching = true;
         PendingKeys pending = queue.pending().watch(watch);
         if (pending == null) {
             queue.awaitPending();
         }
-        return new Started(watch, pending == null ? PendingKeys.NONE : pending);
+        return pending == null ? PendingKeys.NONE : pending;
     }
 
     /** Records that a cursor has just moved, and so may have skipped keys that have expired by now. */
@@ -130,10 +183,6 @@ public final class ReadSet implements AutoCloseable {
         return watches.stream()
                 .map(whole ? RangeWatch::bounds : RangeWatch::read)
                 .toList();
-    }
-
-    List<RangeWatch> watches() {
-        return watches;
     }
 
     List<Write> conditions() {
@@ -166,7 +215,8 @@ public final class ReadSet implements AutoCloseable {
     /** Stops watching. */
     @Override
     public void close() {
-        if (!watches.isEmpty()) {
+        if (watching) {
+            watching = false;
             queue.pending().unwatch(watches);
         }
     }

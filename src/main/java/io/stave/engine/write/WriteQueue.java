@@ -1,6 +1,5 @@
 package io.stave.engine.write;
 
-import io.stave.engine.lock.LockRank;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.Durability;
 import io.stave.Overflow;
@@ -11,7 +10,9 @@ import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.NanoClock;
 import io.stave.engine.common.NoInline;
 import io.stave.engine.common.Worker;
+import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.lock.Leadership;
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.lock.StackGuard;
 import io.stave.engine.log.ActiveLog;
@@ -38,10 +39,10 @@ import org.jspecify.annotations.Nullable;
  * no waiting thread, so the {@code stave-commit} worker leads it.
  *
  * <p><b>Locking.</b> The lock guards the annotated fields, the {@link GroupQueue} and its groups. It is held to
- * evaluate conditions and to copy records in or out ({@link PendingWrites}), never for I/O. Once a group is taken its records are immutable, so the leader reads them without the lock
- * while other threads evaluate conditions against them. Leader-only state in {@link GroupCommit}, {@link ActiveLog} and
- * {@link KeydirUpdater} needs no lock of its own: leadership changes hands under this lock, so each leader sees its
- * predecessor's writes.
+ * evaluate conditions and to copy records in or out ({@link PendingWrites}), never for I/O. Once a group is taken its
+ * records are immutable, so the leader reads them without the lock while other threads evaluate conditions against
+ * them. Leader-only state in {@link GroupCommit}, {@link ActiveLog} and {@link KeydirUpdater} needs no lock of its own:
+ * leadership changes hands under this lock, so each leader sees its predecessor's writes.
  *
  * <p><b>Guarantees.</b> Groups are appended, synced and published one at a time, in sequence order (I1, I2). A writer
  * returns only when its group has finished. If a group fails, all queued groups fail too, because their conditions may
@@ -58,6 +59,7 @@ public final class WriteQueue {
 
     private final GroupCommit groupCommit;
     private final Conditions conditions;
+    private final DiskSpace space;
     private final BackgroundErrorHandler errorHandler;
     private final Worker committer;
     private final Worker completer;
@@ -98,6 +100,7 @@ public final class WriteQueue {
             EngineContext store, GroupCommit groupCommit, int groupLimit, long asyncLimit, long nextSequence) {
         this.groupCommit = groupCommit;
         this.conditions = new Conditions(store.reads(), store.clock(), lock);
+        this.space = store.space();
         this.leadership = store.leadership();
         this.errorHandler = store.errorHandler();
         this.committer = store.worker("stave-commit", () -> Worker.UNTIL_WOKEN);
@@ -135,7 +138,7 @@ public final class WriteQueue {
             lock.lock();
             try {
                 ensureRoom(request);
-                if (!admit(request)) {
+                if (mayLackRoom(request) || !admit(request)) {
                     continue;
                 }
                 WriteGroup joined = request.join(groups);
@@ -192,7 +195,7 @@ public final class WriteQueue {
         completer.ensureProgress(); // before the write joins a group
         if (request.isLarge()) {
             // Block or reject before allocating memory for the copy.
-            request.noRoom = groupCommit.checkRoom(request);
+            checkRoom(request);
             lock.lock();
             try {
                 awaitAsyncRoom(request, overflow);
@@ -207,7 +210,7 @@ public final class WriteQueue {
             lock.lock();
             try {
                 awaitAsyncRoom(request, overflow);
-                if (!admit(request)) {
+                if (mayLackRoom(request) || !admit(request)) {
                     continue;
                 }
                 WriteGroup joined = request.join(groups);
@@ -254,7 +257,7 @@ public final class WriteQueue {
     }
 
     /** Returns once all writes that were admitted before the call are published or have failed. */
-    void awaitPending() {
+    public void awaitPending() {
         write(WriteRequest.barrier(Durability.OS, () -> {}));
     }
 
@@ -315,7 +318,13 @@ public final class WriteQueue {
             request.copyTo(spare == null ? new GroupRecords() : spare);
         }
         request.prepare(conditions);
-        request.noRoom = groupCommit.checkRoom(request);
+        request.directWrites = DirectWriteGuard.examine(this, request);
+        checkRoom(request);
+    }
+
+    /** This may query the file system. The failure is thrown later, unless the store turns out to be closed. */
+    private void checkRoom(WriteRequest request) {
+        request.noRoom = mayLackRoom(request) ? groupCommit.checkRoom(request.bytes()) : null;
     }
 
     // ---- under the lock ----
@@ -324,8 +333,8 @@ public final class WriteQueue {
     @GuardedBy("lock")
     private boolean admit(WriteRequest request) {
         boolean decided = request.decide(conditions, groups, nextSequence);
-        if (request.version() != 0) {
-            DirectWriteGuard.check(this, request);
+        if (request.version() != 0 && !request.directWrites.isEmpty()) {
+            DirectWriteGuard.check(request.directWrites);
         }
         if (request.sequences() > 0) {
             pending.admitted(request);
@@ -347,6 +356,11 @@ public final class WriteQueue {
         if (request.noRoom != null) {
             throw request.noRoom;
         }
+    }
+
+    /** Whether the request has puts and the disk was last found full. They would make a group's deletes fail too. */
+    private boolean mayLackRoom(WriteRequest request) {
+        return !request.onlyDeletes() && space.checksPuts();
     }
 
     @GuardedBy("lock")

@@ -1,10 +1,10 @@
 package io.stave.engine.write;
 
-import io.stave.StaveException;
 import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.Durability;
 import io.stave.Stave;
+import io.stave.StaveException;
 import io.stave.WriteOptions;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeyBytes;
@@ -65,6 +65,9 @@ public final class WriteRequest {
     /** Why the disk cannot take the request, or null. Set before the lock is taken. */
     @Nullable
     StaveException noRoom;
+
+    /** Its writes of keys that a function on its thread has read. Set before the lock is taken. */
+    List<DirectWriteGuard.Hit> directWrites = List.of();
 
     /** The records of a large request. */
     private @Nullable GroupRecords copied;
@@ -170,8 +173,8 @@ public final class WriteRequest {
         return request;
     }
 
-    List<RangeWatch> watches() {
-        return reads == null ? List.of() : reads.watches();
+    boolean isCommitOf(ReadSet transaction) {
+        return transaction.equals(reads);
     }
 
     /** Whether all conditions held. */

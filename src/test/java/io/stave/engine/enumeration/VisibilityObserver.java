@@ -2,6 +2,7 @@ package io.stave.engine.enumeration;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.stave.engine.lock.LockOrder;
 import io.stave.engine.model.ModelValue;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -39,6 +40,7 @@ final class VisibilityObserver {
     /** Called before each disk modification; always returns true. */
     boolean observe() {
         if (Thread.currentThread() == watched) {
+            int[] held = LockOrder.suspend(); // this plays other threads
             try {
                 Map<Integer, ModelValue> seen = visible.get();
                 if (!seen.equals(before)) {
@@ -46,6 +48,8 @@ final class VisibilityObserver {
                 }
             } catch (RuntimeException | Error e) {
                 seenTooEarly = e; // not thrown here: the store would treat it as a disk failure
+            } finally {
+                LockOrder.resume(held);
             }
         }
         return true;

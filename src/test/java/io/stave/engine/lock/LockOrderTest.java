@@ -1,19 +1,21 @@
 package io.stave.engine.lock;
 
-import java.util.ArrayList;
-import io.stave.engine.support.GateDirectory;
-import java.io.IOException;
-import java.util.List;
-import io.stave.engine.io.SimulatedDirectory;
-import org.junit.jupiter.api.Test;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.support.GateDirectory;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 
 class LockOrderTest {
 
@@ -38,6 +40,7 @@ class LockOrderTest {
             assertTrue(manifest.tryLock());
             manifest.unlock();
         });
+        assertNotNull(LockOrder.takeViolation());
     }
 
     @Test
@@ -45,6 +48,7 @@ class LockOrderTest {
         GateDirectory directory = new GateDirectory(new SimulatedDirectory());
         holding(manifest, LockOrder::checkIo);
         holding(publication, () -> assertThrows(AssertionError.class, () -> directory.create("file")));
+        assertNotNull(LockOrder.takeViolation());
     }
 
     @Test

@@ -1,12 +1,12 @@
 package io.stave.engine.merge;
 
-import io.stave.engine.StoreComponents;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
 import io.stave.Stave;
 import io.stave.engine.Engine;
+import io.stave.engine.StoreComponents;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.SyncInterval;

@@ -203,7 +203,7 @@ class RunningCopyTest {
     /** With the hint, the repair knows what the output held. Without it, it has every write that the merge saw. */
     @ParameterizedTest
     @ValueSource(strings = {"missing", "missing but its hint", "partial", "partial with its hint"})
-    void inputsReplaceAnIncompleteOutputWithoutDoubt(String output) throws IOException {
+    void repairUsesTheInputsOfAMergeWhoseOutputIsIncomplete(String output) throws IOException {
         try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS.segmentLength(1 << 16), true)) {
             IntStream.range(0, KEYS).forEach(key -> put(store, key));
             delete(store, 7);

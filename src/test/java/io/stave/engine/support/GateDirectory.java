@@ -1,11 +1,11 @@
 package io.stave.engine.support;
 
-import io.stave.engine.lock.LockOrder;
 import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
+import io.stave.engine.lock.LockOrder;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;

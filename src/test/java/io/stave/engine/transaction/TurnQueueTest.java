@@ -73,7 +73,7 @@ class TurnQueueTest {
     }
 
     private TransactionAttempt attempt() {
-        return new TransactionAttempt(new EngineBackend(((Engine) store).transactions(), false));
+        return new TransactionAttempt(new EngineBackend(((Engine) store).transactions(), false), null);
     }
 
     private TransactionAttempt attempt(int read, int written) {
@@ -209,8 +209,8 @@ class TurnQueueTest {
             slow.afterConflict(attempt(1, 1), 2);
             assertFalse(mustWait(1), "a retry must not restore the claim");
         }
-        assertEquals(1, counters.stats().timeouts());
-        assertTrue(counters.stats().queuedNanos() >= TURN_NANOS);
+        assertEquals(1, counters.timeouts.sum());
+        assertTrue(counters.queuedNanos.sum() >= TURN_NANOS);
     }
 
     @Test
@@ -225,7 +225,7 @@ class TurnQueueTest {
             assertFalse(waiter.done());
         }
         waiter.join().close();
-        assertEquals(0, counters.stats().timeouts());
+        assertEquals(0, counters.timeouts.sum());
     }
 
     /** None of the functions returns, as if each needed a lock that the last caller holds. */
@@ -244,7 +244,7 @@ class TurnQueueTest {
             third.join().afterConflict(attempt(1, 1), 2);
             assertTrue(mustWait(1), "a function that does return gets its place back");
         }
-        assertEquals(1, counters.stats().timeouts());
+        assertEquals(1, counters.timeouts.sum());
     }
 
     /** Each attempt is far shorter than a turn, so only going to the end of the queue lets the waiter in. */

@@ -1,12 +1,12 @@
 package io.stave.engine.format.compression;
 
-import io.stave.engine.lock.LockRank;
-import io.stave.engine.lock.Mutex;
 import com.github.luben.zstd.util.Native;
 import io.stave.CompressionUnavailableException;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.UnpackedLibraries;
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import java.nio.ByteBuffer;
 import java.nio.file.FileSystems;
 import java.nio.file.Path;

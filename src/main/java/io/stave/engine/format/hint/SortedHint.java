@@ -1,12 +1,12 @@
 package io.stave.engine.format.hint;
 
-import io.stave.engine.lock.LockRank;
 import io.stave.engine.io.ColdReader;
 import io.stave.engine.io.MappedCopy;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.PerThread;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.lock.Interrupts;
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.io.UncheckedIOException;

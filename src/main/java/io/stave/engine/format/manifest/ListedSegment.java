@@ -10,8 +10,8 @@ import io.stave.engine.io.StoreId;
  * @param id the segment id, which determines the file name
  * @param state whether the remaining fields are final
  * @param damaged whether a merge has found a corrupt record in it (I7)
- * @param length if sealed, the length in bytes including the header. If active, the synced length when a merge
- *     installed this MANIFEST, or 0; this is equivalent to a sync marker for that offset (I4)
+ * @param length if sealed, the length in bytes including the header. If active, 0 or a length that is known to be
+ *     fsynced, which counts like a sync marker for that offset (I4). A merge records it when it commits
  * @param digest the digest, or 0 if active
  * @param minSequence a lower bound on the segment's sequences
  * @param maxSequence an upper bound on the segment's sequences, or 0 if active

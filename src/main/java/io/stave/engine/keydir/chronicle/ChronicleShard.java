@@ -1,9 +1,9 @@
 package io.stave.engine.keydir.chronicle;
 
-import io.stave.engine.lock.LockRank;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.keydir.RecordOrder;
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.util.Objects;
 import java.util.function.Consumer;

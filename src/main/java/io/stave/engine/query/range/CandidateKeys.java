@@ -19,7 +19,9 @@ public abstract sealed class CandidateKeys permits MergedKeys, IndexedKeys {
     /** Its expiry in epoch milliseconds, or {@link io.stave.engine.format.segment.RecordFormat#NO_EXPIRY}. */
     public abstract long expiry();
 
-    /** Returns the merge that knows the key's latest record, or null if the key is from the range index. */
+    /**
+     * Returns the merge of segments that knows the key's latest record. Null means: the key is from the range index.
+     */
     public abstract @Nullable MergedKeys located();
 
     /** Whether the key is from the range index, and no write can have made that wrong for this reader. */

@@ -31,7 +31,7 @@ final class DeferredRuns {
     private SortedHint[] hints = {};
     private int[] runsInHint = {};
 
-    private final byte[] frontier = new byte[IntervalTable.MAX_ANCHOR];
+    private final byte[] frontier = new byte[ViewIntervals.MAX_ANCHOR];
     private int frontierLength;
     private int nextInterval;
     private int intervalsRead;
@@ -84,7 +84,7 @@ final class DeferredRuns {
     /** Returns a run to seek before the scan may consume {@code top} (or end, if that is null), or -1 if none. */
     int nextDue(@Nullable KeyRun top, Bounds bounds) throws IOException {
         while (due.isEmpty() && !pending.isEmpty() && (top == null || hasReachedFrontier(top, bounds))) {
-            IntervalTable table = view.intervals();
+            ViewIntervals table = view.intervals();
             if (intervalsRead++ < count / RUNS_PER_INTERVAL && table.tryRetain()) {
                 try {
                     readInterval(table, bounds);
@@ -107,7 +107,7 @@ final class DeferredRuns {
         return Arrays.compareUnsigned(key, at, at + length, frontier, 0, frontierLength) < 0;
     }
 
-    private void readInterval(IntervalTable table, Bounds bounds) {
+    private void readInterval(ViewIntervals table, Bounds bounds) {
         boolean descending = bounds.descending();
         byte[] start = descending ? bounds.to() : bounds.from();
         byte[] end = descending ? bounds.from() : bounds.to();

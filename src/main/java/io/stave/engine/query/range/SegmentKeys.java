@@ -1,13 +1,13 @@
 package io.stave.engine.query.range;
 
-import io.stave.engine.lock.LockRank;
-import io.stave.engine.lock.Mutex;
 import io.stave.CorruptionException;
 import io.stave.engine.format.hint.HintSorter;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.ReadableFile;
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.read.SegmentReplacedException;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.SegmentHint;

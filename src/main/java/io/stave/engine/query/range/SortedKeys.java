@@ -159,7 +159,8 @@ public final class SortedKeys {
         SegmentKeys keys = bySegment.get(segment.id());
         return keys != null
                 ? keys
-                : bySegment.computeIfAbsent(segment.id(), id -> new SegmentKeys(segment, files.apply(segment), store != null));
+                : bySegment.computeIfAbsent(
+                        segment.id(), id -> new SegmentKeys(segment, files.apply(segment), store != null));
     }
 
     /** Drops the in-memory runs of segments that have been given a hint or replaced. */

@@ -16,15 +16,15 @@ final class SortedView {
     /** A hint, whose runs are numbered from {@code firstRun}. Held weakly, so that a merge frees its index. */
     record Member(long segmentId, WeakReference<SortedHint> hint, int firstRun) {}
 
-    static final SortedView NONE = new SortedView(List.of(), 0, new IntervalTable());
+    static final SortedView NONE = new SortedView(List.of(), 0, new ViewIntervals());
 
     private final Member[] members;
     private final long[] segmentIds;
     private final int runs;
-    private final IntervalTable intervals;
+    private final ViewIntervals intervals;
 
     /** The members must be in order of their segment ids. */
-    SortedView(List<Member> members, int runs, IntervalTable intervals) {
+    SortedView(List<Member> members, int runs, ViewIntervals intervals) {
         this.members = members.toArray(new Member[0]);
         this.segmentIds = new long[members.size()];
         for (int i = 0; i < segmentIds.length; i++) {
@@ -44,7 +44,7 @@ final class SortedView {
         return runs;
     }
 
-    IntervalTable intervals() {
+    ViewIntervals intervals() {
         return intervals;
     }
 }

@@ -35,14 +35,14 @@ final class SortedViewBuilder {
 
     private final List<Member> members = new ArrayList<>();
     private final PriorityQueue<Input> inputs = new PriorityQueue<>();
-    private final IntervalTable table = new IntervalTable();
+    private final ViewIntervals table = new ViewIntervals();
 
     /** A run and its current key, truncated to the longest anchor. Truncation preserves the order. */
     private static final class Input implements Comparable<Input> {
         final Member member;
         final int run;
         final HintIterator entries;
-        final byte[] key = new byte[IntervalTable.MAX_ANCHOR];
+        final byte[] key = new byte[ViewIntervals.MAX_ANCHOR];
         int length;
         long head;
 
@@ -92,11 +92,11 @@ final class SortedViewBuilder {
         byte[] anchor = MIN_KEY;
         BitSet runs = new BitSet();
         long entries = 0;
-        byte[] last = new byte[IntervalTable.MAX_ANCHOR];
+        byte[] last = new byte[ViewIntervals.MAX_ANCHOR];
         int lastLength = 0;
         while (!inputs.isEmpty() && !cancelled.getAsBoolean()) {
             Input next = inputs.remove();
-            if (IntervalTable.size(anchor, runs) <= MAX_BYTES_PER_ENTRY * entries) {
+            if (ViewIntervals.size(anchor, runs) <= MAX_BYTES_PER_ENTRY * entries) {
                 int differs = Arrays.mismatch(last, 0, lastLength, next.key, 0, next.length);
                 if (differs >= 0) {
                     table.append(anchor, runs, newChunk);

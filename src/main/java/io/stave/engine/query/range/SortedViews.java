@@ -6,6 +6,7 @@ import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.SortedHint;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.segments.Segment;
 import java.util.List;
@@ -33,7 +34,7 @@ public final class SortedViews {
     private final Supplier<List<Segment>> segments;
     private final StoreDirectory directory;
     private final Scheduler scheduler;
-    private final Mutex lock = new Mutex();
+    private final Mutex lock = new Mutex(LockRank.JOB);
     private final AtomicLong seeks = new AtomicLong();
     private final AtomicBoolean running = new AtomicBoolean();
     private volatile long cost = MIN_COST;

@@ -34,6 +34,11 @@ public final class StoreRange implements Range {
     }
 
     @Override
+    public Range startAt(byte[] key) {
+        return new StoreRange(sources, bounds.startAt(key));
+    }
+
+    @Override
     public Range descending() {
         return new StoreRange(sources, bounds.reversed());
     }

@@ -63,6 +63,7 @@ final class OpenSnapshot implements PinnedFiles.Holder {
     private final AtomicReference<@Nullable SegmentWalk> spareWalk = new AtomicReference<>();
     private final Map<Segment, ReadableFile> segmentFiles = new ConcurrentHashMap<>();
     private final long serial;
+    private final boolean ofTransaction;
     private final LiveKeys storeKeys;
     private final Supplier<SortedKeys> newKeys;
 
@@ -81,7 +82,8 @@ final class OpenSnapshot implements PinnedFiles.Holder {
     @GuardedBy("mutex")
     private @Nullable SortedKeys keys;
 
-    OpenSnapshot(Snapshots snapshots, long serial, SnapshotPoint point, LiveKeys storeKeys) {
+    OpenSnapshot(Snapshots snapshots, long serial, SnapshotPoint point, LiveKeys storeKeys, boolean ofTransaction) {
+        this.ofTransaction = ofTransaction;
         this.snapshots = snapshots;
         this.serial = serial;
         this.point = point;
@@ -97,6 +99,10 @@ final class OpenSnapshot implements PinnedFiles.Holder {
     @Override
     public boolean covers(Segment segment) {
         return point.covers(segment.handle());
+    }
+
+    boolean ofTransaction() {
+        return ofTransaction;
     }
 
     LiveKeys storeKeys() {

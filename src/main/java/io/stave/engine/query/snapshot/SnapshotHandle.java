@@ -5,6 +5,7 @@ import io.stave.Entry;
 import io.stave.Range;
 import io.stave.Snapshot;
 import io.stave.SnapshotClosedException;
+import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.lock.StackGuard;
@@ -12,6 +13,8 @@ import io.stave.engine.query.range.RangeSource;
 import io.stave.engine.query.range.StoreRange;
 import io.stave.engine.read.Extent;
 import io.stave.engine.read.ReadAhead;
+import io.stave.engine.read.VersionedValue;
+import io.stave.internal.Bounds;
 import java.lang.ref.Cleaner;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -23,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * The {@link Snapshot} that users hold. If it and its cursors become unreachable without being closed, it is closed
  * automatically and a warning is logged.
  */
-final class SnapshotHandle implements Snapshot {
+public final class SnapshotHandle implements Snapshot {
 
     private final Snapshots snapshots;
     private final OpenSnapshot snapshot;
@@ -63,12 +66,15 @@ final class SnapshotHandle implements Snapshot {
             if (!snapshot.end(SnapshotClosedException::new) || closed) {
                 return;
             }
-            String leak = "a snapshot of version " + snapshot.point().sequence()
-                    + " was never closed and held memory and disk space until now. ";
+            long version = snapshot.point().sequence();
+            String leak = snapshot.ofTransaction()
+                    ? "a transaction that began at version " + version + " was neither committed nor closed, and held"
+                            + " memory and disk space until now. Its writes are discarded. "
+                    : "a snapshot of version " + version
+                            + " was never closed and held memory and disk space until now. ";
             if (opened == null) {
                 traces.missed();
-                snapshot.log()
-                        .warn(leak + "The warnings about later snapshots will show where they were opened.", null);
+                snapshot.log().warn(leak + "The warnings about later ones will show where they were opened.", null);
             } else {
                 snapshot.log().warn(leak + "The stack trace shows where it was opened.", opened);
             }
@@ -78,6 +84,29 @@ final class SnapshotHandle implements Snapshot {
     OpenSnapshot snapshot() {
         return snapshot;
     }
+
+    // ---- for transactions
+
+    /** Throws if the snapshot has ended. */
+    public void ensureOpen() {
+        snapshot.ensureOpen();
+    }
+
+    /** Reads a key in order to make its version a condition. */
+    public VersionedValue versioned(byte[] key, boolean withValue) {
+        return new SnapshotLookup(this, snapshots, key).versioned(withValue);
+    }
+
+    /** Whether a key that is present in the snapshot has been overwritten, deleted or swept since. Reads no record. */
+    public boolean wasReplaced(byte[] key) {
+        return snapshots.visibility(snapshot).wasReplaced(KeyBytes.of(key));
+    }
+
+    public StoreRange range(Bounds bounds) {
+        return new StoreRange(this::ordered, bounds);
+    }
+
+    // ---- for users
 
     @Override
     public long version() {
@@ -176,9 +205,11 @@ final class SnapshotHandle implements Snapshot {
 
     @Override
     public void close() {
-        StackGuard.ensureRoom();
-        watch.closed = true;
-        cleanable.clean();
+        if (!watch.closed) {
+            StackGuard.ensureRoom();
+            watch.closed = true;
+            cleanable.clean();
+        }
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.stave.engine.keydir.Location;
 import io.stave.engine.query.range.RangeCursor;
 import io.stave.engine.read.ObservedVersion;
 import io.stave.engine.read.RecordHeads;
+import io.stave.engine.read.VersionedValue;
 import io.stave.engine.segments.Segment;
 import io.stave.internal.Bounds;
 import java.io.IOException;
@@ -56,6 +57,32 @@ final class SnapshotLookup {
     @Nullable
     BlobReader reader() {
         return read(visibility.locate(KeyBytes.of(key)), snapshot::reader);
+    }
+
+    /** Without the value, a long record is not read beyond its head. */
+    VersionedValue versioned(boolean withValue) {
+        VisibilityCheck.Found found = visibility.locate(KeyBytes.of(key));
+        Location at = visibility.location();
+        boolean inSnapshot = found == VisibilityCheck.Found.IN_SNAPSHOT;
+        ObservedVersion head = !withValue && inSnapshot && RecordHeads.isLong(at.length)
+                ? snapshots
+                        .reads()
+                        .points()
+                        .head(snapshot.point().segment(at.segment), at.offset, at.length, KeyBytes.of(key))
+                : null;
+        if (head != null && head.version() <= snapshot.point().sequence()) {
+            return snapshot.point().hasExpired(head.expiry()) ? VersionedValue.ABSENT : VersionedValue.of(null, head);
+        }
+        VersionedValue value = read(
+                found,
+                record -> new VersionedValue(
+                        withValue ? snapshot.value(record) : null,
+                        record.sequence(),
+                        record.expiry(),
+                        inSnapshot
+                                ? new ObservedVersion(at.segment, at.offset, record.sequence(), record.expiry())
+                                : null));
+        return value == null ? VersionedValue.ABSENT : value;
     }
 
     /** {@code unexpired} is whether the key's record is already known not to have expired. */

@@ -2,12 +2,12 @@ package io.stave.engine.query.snapshot;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.CorruptionException;
-import io.stave.Snapshot;
 import io.stave.Stats;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.StoreLog;
+import io.stave.engine.common.TransactionCounters;
 import io.stave.engine.common.Worker;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
@@ -25,7 +25,9 @@ import io.stave.engine.segments.PinnedFiles;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.write.Publication;
 import io.stave.engine.write.Publication.LogEnd;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -54,11 +56,17 @@ public final class Snapshots {
     // Written under the lock, so that statistics need not wait for it.
     private volatile int openCount;
     private volatile long oldestOpenedNanos;
+    private volatile int transactionCount;
+    private volatile long oldestTransactionNanos;
 
     private volatile SegmentSet listed = new SegmentSet(List.of());
 
     @GuardedBy("lock")
     private boolean closed;
+
+    /** The open snapshots that belong to transactions, oldest first. */
+    @GuardedBy("lock")
+    private final Set<OpenSnapshot> transactions = new LinkedHashSet<>();
 
     /** {@code limit} is the memory limit per snapshot, in bytes. */
     public Snapshots(
@@ -82,11 +90,11 @@ public final class Snapshots {
     // ---- opening
 
     /** Opens a snapshot of the current state, even if the store has stopped accepting writes. */
-    public Snapshot open(LiveKeys storeKeys) {
+    public SnapshotHandle open(LiveKeys storeKeys, boolean ofTransaction) {
         StackGuard.ensureRoom();
         Throwable trace = traces.capture();
         SegmentSet unused = currentSegments(); // so that it is rarely built under the lock
-        OpenSnapshot snapshot = capture(storeKeys);
+        OpenSnapshot snapshot = capture(storeKeys, ofTransaction);
         try {
             return new SnapshotHandle(this, snapshot, trace);
         } catch (Throwable e) {
@@ -96,7 +104,7 @@ public final class Snapshots {
         }
     }
 
-    private OpenSnapshot capture(LiveKeys storeKeys) {
+    private OpenSnapshot capture(LiveKeys storeKeys, boolean ofTransaction) {
         lock.lock();
         try {
             if (closed) {
@@ -107,11 +115,15 @@ public final class Snapshots {
             boolean partlyPublished = end.sequence() > publication.published();
             OpenSnapshot snapshot = files.hold(serial -> {
                 SnapshotPoint point = new SnapshotPoint(end, time, currentSegments(), partlyPublished, reads.overlay());
-                return new OpenSnapshot(this, serial, point, storeKeys);
+                return new OpenSnapshot(this, serial, point, storeKeys, ofTransaction);
             });
             try {
+                if (ofTransaction) {
+                    transactions.add(snapshot);
+                }
                 undo.add(snapshot);
             } catch (OutOfMemoryError e) {
+                transactions.remove(snapshot);
                 files.release(snapshot);
                 throw e;
             }
@@ -132,7 +144,14 @@ public final class Snapshots {
         return set;
     }
 
+    @GuardedBy("lock")
     private void recount() {
+        if (transactionCount != transactions.size()) {
+            if (!transactions.isEmpty()) {
+                oldestTransactionNanos = transactions.iterator().next().openedNanos();
+            }
+            transactionCount = transactions.size();
+        }
         if (undo.openCount() > 0) {
             oldestOpenedNanos = undo.snapshot(0).openedNanos();
         }
@@ -151,6 +170,9 @@ public final class Snapshots {
                 return false;
             }
             unused = undo.remove(snapshot);
+            if (snapshot.ofTransaction()) {
+                transactions.remove(snapshot);
+            }
             recount();
             purge = undo.needsPurge();
         } finally {
@@ -259,6 +281,13 @@ public final class Snapshots {
         return count == 0
                 ? new Stats.Snapshots(0, 0, 0)
                 : new Stats.Snapshots(count, System.nanoTime() - oldest, undo.bytes());
+    }
+
+    /** Adds the open transactions to their counters. */
+    public Stats.Transactions transactionStats(TransactionCounters counters) {
+        int count = transactionCount;
+        long oldest = oldestTransactionNanos;
+        return counters.stats(count, count == 0 ? 0 : System.nanoTime() - oldest);
     }
 
     public boolean anyOpen() {

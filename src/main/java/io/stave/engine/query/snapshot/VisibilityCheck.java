@@ -116,6 +116,21 @@ final class VisibilityCheck {
         }
     }
 
+    /** See {@link SnapshotHandle#wasReplaced}. */
+    boolean wasReplaced(KeyBytes key) {
+        hash.hash(key.array(), key.offset(), key.length(), fingerprint);
+        boolean replaced;
+        int slot = epoch.enter();
+        try {
+            snapshot.ensureOpen();
+            replaced = undo.find(snapshot, fingerprint.high, fingerprint.low, undone);
+        } finally {
+            epoch.exit(slot);
+        }
+        snapshot.ensureOpen(); // as in isLive
+        return replaced;
+    }
+
     private Found find(KeyBytes key) {
         boolean there = findCurrent(key);
         long covered = there ? snapshot.point().length(present.segment) : 0;

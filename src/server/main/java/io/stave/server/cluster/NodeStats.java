@@ -166,7 +166,9 @@ final class NodeStats {
                 a.commits() + b.commits(),
                 a.conflicts() + b.conflicts(),
                 a.queuedNanos() + b.queuedNanos(),
-                a.timeouts() + b.timeouts());
+                a.timeouts() + b.timeouts(),
+                a.open() + b.open(),
+                Math.max(a.oldestNanos(), b.oldestNanos()));
     }
 
     private static Stats.Space sum(Stats.Space a, Stats.Space b) {

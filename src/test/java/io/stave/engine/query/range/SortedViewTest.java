@@ -313,7 +313,7 @@ class SortedViewTest {
     @Test
     void tableEncodesEveryGap() throws IOException {
         try (RealDirectory memory = RealDirectory.open(path)) {
-            IntervalTable table = new IntervalTable();
+            ViewIntervals table = new ViewIntervals();
             for (int gap = 0; gap < 800; gap++) {
                 BitSet runs = new BitSet();
                 runs.set(gap);

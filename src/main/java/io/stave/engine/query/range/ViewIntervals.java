@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  * <p>One thread fills the table before it is shared. Readers bracket each access with {@link #tryRetain} and
  * {@link #release}, and never wait (I11).
  */
-final class IntervalTable {
+final class ViewIntervals {
 
     static final int MAX_ANCHOR = 255;
 

@@ -1,0 +1,110 @@
+package io.stave.engine.transaction;
+
+import io.stave.Durability;
+import io.stave.Isolation;
+import io.stave.Stave;
+import io.stave.TransactionConflictException;
+import io.stave.WriteOptions;
+import io.stave.engine.common.TransactionCounters;
+import io.stave.engine.events.JfrEvents;
+import io.stave.engine.lock.StackGuard;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The life cycle of a {@link io.stave.TransactionHandle}: a single {@link TransactionAttempt} on a
+ * {@link SnapshotBackend}. Until its commit it holds only a snapshot, and no claim, watch or thread-local. So an idle
+ * one delays no other call, and the snapshot's leak detection frees a forgotten one.
+ */
+public final class OpenTransaction {
+
+    private final TransactionContext context;
+    private final SnapshotBackend backend;
+    private final TransactionAttempt attempt;
+
+    /** Decides between a commit and a rollback on another thread. */
+    private final AtomicBoolean open = new AtomicBoolean(true);
+
+    private OpenTransaction(TransactionContext context, Isolation isolation) {
+        this.context = context;
+        this.backend = new SnapshotBackend(context, isolation);
+        this.attempt = new TransactionAttempt(backend, null);
+    }
+
+    /** Implements {@link Stave#begin(Isolation)}. */
+    public static OpenTransaction begin(Stave store, Isolation isolation) {
+        if (!(store instanceof TransactionContext.Source engine)) {
+            throw new UnsupportedOperationException("this implementation of Stave cannot begin a transaction: it must"
+                    + " delegate begin, space and typed to the store that Stave.open returned");
+        }
+        return new OpenTransaction(engine.transactions(), isolation);
+    }
+
+    public TransactionAttempt attempt() {
+        return attempt;
+    }
+
+    public boolean isOpen() {
+        return open.get();
+    }
+
+    /** Returns the version of the last write, or 0. A null durability stands for the store's. */
+    public long commit(@Nullable Durability durability) {
+        StackGuard.ensureRoom();
+        if (!open.compareAndSet(true, false)) {
+            throw new IllegalStateException(TransactionAttempt.HANDLE_ENDED);
+        }
+        attempt.end();
+        TransactionCounters counters = context.turns().counters();
+        try (attempt) {
+            backend.ensureOpen();
+            attempt.checkSize();
+            if (!attempt.keysWritten().isEmpty() && !write(durability)) {
+                counters.conflicts.increment();
+                throw conflict();
+            }
+            counters.commits.increment();
+            return backend.committedVersion();
+        }
+    }
+
+    private boolean write(@Nullable Durability durability) {
+        WriteOptions options = durability == null
+                ? WriteOptions.defaults()
+                : WriteOptions.defaults().durability(durability);
+        Object jfrEvent = JfrEvents.beginTransaction();
+        // A function on this thread cannot go on before this commit ends, so the commit shares its ticket.
+        TurnQueue.Turn turn = context.turns().newTurn(context.store(), RetryLoop.currentTurn());
+        Boolean committed = null;
+        try (turn) {
+            turn.beforeCommit(attempt, 0);
+            committed = attempt.commit(options, turn::close);
+            return committed;
+        } finally {
+            int conflicts = Boolean.FALSE.equals(committed) ? 1 : 0;
+            context.events().transactionEnded(jfrEvent, Boolean.TRUE.equals(committed), conflicts, turn.queuedNanos());
+        }
+    }
+
+    /** The conflicting write may be pending, and a retry that did not see it would fail again. */
+    private TransactionConflictException conflict() {
+        attempt.close();
+        if (context.queue().lastSequence() > context.published().getAsLong()) {
+            context.queue().awaitPending();
+        }
+        return new TransactionConflictException(
+                "Transaction not applied: " + backend.describeConflict() + " Nothing was written. Begin again and"
+                        + " repeat it, or use Stave.transaction, which retries a function.",
+                null);
+    }
+
+    public void rollback() {
+        if (isOpen()) {
+            StackGuard.ensureRoom();
+        }
+        if (open.compareAndSet(true, false)) {
+            attempt.end();
+            backend.closeSnapshot();
+        }
+    }
+}

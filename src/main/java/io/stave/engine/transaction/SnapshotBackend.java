@@ -1,0 +1,163 @@
+package io.stave.engine.transaction;
+
+import io.stave.Isolation;
+import io.stave.Range;
+import io.stave.WriteOptions;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.query.range.StoreRange;
+import io.stave.engine.query.snapshot.SnapshotHandle;
+import io.stave.engine.read.VersionedValue;
+import io.stave.engine.write.ReadSet;
+import io.stave.internal.Bounds;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Runs the attempt of a handle, which reads from a snapshot. Its commit has the same kind of condition as a function's.
+ *
+ * <p>A {@link RangeWatch} misses the writes before it starts, and would slow writers down while the handle is idle. So
+ * cursors only note what they have read. The commit starts to watch those parts, and then compares them with the
+ * snapshot:
+ *
+ * <pre>
+ *   begin                          commit                       admission
+ *     |-- comparison, pending keys --|---------- watches -----------|
+ * </pre>
+ */
+@SuppressWarnings("ByteBufferBackingArray") // keys wrap whole arrays
+final class SnapshotBackend extends EngineBackend {
+
+    private final TransactionContext context;
+    private final SnapshotHandle snapshot;
+    private final boolean serializable;
+
+    SnapshotBackend(TransactionContext context, Isolation isolation) {
+        super(context, false);
+        this.context = context;
+        this.serializable = isolation == Isolation.SERIALIZABLE;
+        this.snapshot = context.snapshots().get();
+    }
+
+    @Override
+    public Memory memory() {
+        return serializable ? Memory.VERSIONS : Memory.NOTHING;
+    }
+
+    @Override
+    public void ensureOpen() {
+        snapshot.ensureOpen();
+    }
+
+    @Override
+    public VersionedValue read(byte[] key, boolean withValue) {
+        VersionedValue value = snapshot.versioned(key, withValue);
+        if (serializable) {
+            reads().require(key, value);
+        }
+        return value;
+    }
+
+    @Override
+    public VersionedValue reread(byte[] key, boolean withValue) {
+        return snapshot.versioned(key, withValue);
+    }
+
+    @Override
+    ReadSet.Started startCursor(Bounds bounds) {
+        return reads().track(bounds, serializable);
+    }
+
+    @Override
+    StoreRange published(Bounds bounds) {
+        return snapshot.range(bounds);
+    }
+
+    @Override
+    public boolean commit(Map<ByteBuffer, BufferedWrite> writes, WriteOptions options, Runnable onAdmission) {
+        if (!serializable) {
+            return commitIfNotOverwritten(writes, options, onAdmission);
+        }
+        if (reads().hasRanges() && !watchRanges()) {
+            return false;
+        }
+        closeSnapshot(); // or the commit would add undo entries for it
+        return super.commit(writes, options, onAdmission);
+    }
+
+    /** Returns false if a part that was read has already changed. */
+    private boolean watchRanges() {
+        List<Bounds> parts = Footprint.union(Set.of(), reads().parts(false));
+        reads().restartRanges(snapshot.time().toEpochMilli());
+        for (Bounds part : parts) {
+            if (reads().watchWhole(part).first(part) != null || hasChanged(part)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private boolean hasChanged(Bounds part) {
+        if (context.published().getAsLong() == snapshot.version()) {
+            return false;
+        }
+        try (Range.Cursor<byte[]> then = snapshot.range(part).keys();
+                Range.Cursor<byte[]> now = super.published(part).keys()) {
+            for (byte[] key : then) {
+                if (!now.hasNext() || !Arrays.equals(key, now.next()) || snapshot.wasReplaced(key)) {
+                    return true;
+                }
+            }
+            return now.hasNext();
+        }
+    }
+
+    /** An expiry is not a write, so a key that has expired since the snapshot is required to be absent instead. */
+    private boolean commitIfNotOverwritten(
+            Map<ByteBuffer, BufferedWrite> writes, WriteOptions options, Runnable onAdmission) {
+        List<VersionedValue> before = new ArrayList<>(writes.size());
+        writes.keySet().forEach(key -> before.add(snapshot.versioned(key.array(), false)));
+        closeSnapshot();
+        while (true) {
+            long now = clock().now();
+            long nextExpiry = Long.MAX_VALUE;
+            reads().clearConditions();
+            Iterator<ByteBuffer> keys = writes.keySet().iterator();
+            for (VersionedValue value : before) {
+                long expiry = value.expiry() == RecordFormat.NO_EXPIRY ? Long.MAX_VALUE : value.expiry();
+                reads().require(keys.next().array(), expiry <= now ? VersionedValue.ABSENT : value);
+                nextExpiry = expiry <= now ? nextExpiry : Math.min(nextExpiry, expiry);
+            }
+            if (super.commit(writes, options, onAdmission)) {
+                return true;
+            }
+            if (clock().now() < nextExpiry) {
+                return false;
+            }
+        }
+    }
+
+    String describeConflict() {
+        return serializable
+                ? "a key or range that it read has changed since it began, through a write or because a key expired."
+                : "a key that it writes has been written since it began.";
+    }
+
+    /** Thread-safe and idempotent. */
+    void closeSnapshot() {
+        snapshot.close();
+    }
+
+    @Override
+    public void close() {
+        try {
+            super.close();
+        } finally {
+            closeSnapshot();
+        }
+    }
+}
