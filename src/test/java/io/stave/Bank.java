@@ -1,6 +1,7 @@
 package io.stave;
 
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
 
 /** A workload of transfers between accounts. Each transfer also counts itself, in a second key space. */
 public final class Bank {
@@ -27,18 +28,36 @@ public final class Bank {
 
     /** Moves a random amount and returns the thread's number of transfers. Empty accounts are deleted. */
     public long transfer(int thread) {
+        return store.transaction(randomTransfer(thread));
+    }
+
+    /** Like {@link #transfer}, with a handle that is begun again after each conflict. */
+    public long transferWithHandle(int thread) {
+        Function<Transaction, Long> transfer = randomTransfer(thread);
+        while (true) {
+            try (TransactionHandle tx = store.begin()) {
+                long count = transfer.apply(tx);
+                tx.commit();
+                return count;
+            } catch (TransactionConflictException e) {
+                // Nothing was written.
+            }
+        }
+    }
+
+    private Function<Transaction, Long> randomTransfer(int thread) {
         ThreadLocalRandom random = ThreadLocalRandom.current();
         int from = random.nextInt(accounts);
         int to = random.nextInt(accounts);
         long wanted = random.nextLong(1, TOTAL);
-        return store.transaction(tx -> {
+        return tx -> {
             long amount = Math.min(wanted, tx.getOrDefault(balances, from, 0L));
             add(tx, from, -amount);
             add(tx, to, amount);
             long count = tx.getOrDefault(transfers, thread, 0L) + 1;
             tx.put(transfers, thread, count);
             return count;
-        });
+        };
     }
 
     private void add(Transaction tx, int account, long amount) {

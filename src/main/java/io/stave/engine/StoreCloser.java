@@ -1,5 +1,6 @@
 package io.stave.engine;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
 import io.stave.engine.format.compression.ZstdLibrary;
@@ -16,7 +17,8 @@ public final class StoreCloser {
     private final StoreComponents components;
     private final Mutex lock = new Mutex(LockRank.CLOSE);
 
-    /** Whether all background work has stopped. Guarded by the lock. */
+    /** Whether all background work has stopped. */
+    @GuardedBy("lock")
     private boolean stopped;
 
     public StoreCloser(StoreComponents components) {

@@ -31,8 +31,9 @@ class TransactionCrashIT {
             new Bank(store, ACCOUNTS).fund();
         }
         for (int kill = 0; kill < KILLS; kill++) {
+            String handles = String.valueOf(kill * Bank.THREADS / (KILLS - 1)); // none, half, all of the threads
             List<String> committed;
-            try (Jvm child = Jvm.start(Child.class, List.of(), List.of(directory.toString()))) {
+            try (Jvm child = Jvm.start(Child.class, List.of(), List.of(directory.toString(), handles))) {
                 child.await(Duration.ofMinutes(2), () -> child.lines(COMMITTED).size() >= 200, "200 transfers");
                 committed = child.lines(COMMITTED); // before the kill, which may truncate a line
                 assertEquals(Jvm.KILLED, child.kill(), child::output);
@@ -60,15 +61,16 @@ class TransactionCrashIT {
             Bank bank = new Bank(Stave.open(Path.of(arguments[0]), OPTIONS), ACCOUNTS);
             for (int i = 0; i < Bank.THREADS; i++) {
                 int thread = i;
-                new Thread(() -> transferForever(bank, thread)).start();
+                new Thread(() -> transferForever(bank, thread, thread < Integer.parseInt(arguments[1]))).start();
             }
             byte[] unused = System.in.readAllBytes();
             Runtime.getRuntime().halt(1);
         }
 
-        private static void transferForever(Bank bank, int thread) {
+        private static void transferForever(Bank bank, int thread, boolean handle) {
             while (true) {
-                System.out.println(COMMITTED + thread + " " + bank.transfer(thread));
+                long count = handle ? bank.transferWithHandle(thread) : bank.transfer(thread);
+                System.out.println(COMMITTED + thread + " " + count);
             }
         }
     }

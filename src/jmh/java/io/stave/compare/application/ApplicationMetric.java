@@ -9,6 +9,7 @@ public enum ApplicationMetric {
     COUNTER_1("Increment one counter, durable, 1 thread", Kind.RATE),
     QUEUE_64("Add and take a job, durable, 64 threads", Kind.RATE),
     QUEUE_1("Add and take a job, durable, 1 thread", Kind.RATE),
+    HANDLES_64("Increment a random counter with begin and commit, durable, 64 threads", Kind.RATE),
     LOAD("Load the orders and their index, and close", Kind.SECONDS),
     DISK("Size on disk after the load", Kind.BYTES),
     OPEN("Open and read the first page", Kind.SECONDS),
@@ -20,6 +21,7 @@ public enum ApplicationMetric {
     MIXED("Update an order, then read a page", Kind.RATE),
     PAGE_WITH_WRITERS("Read a page during durable writes by 4 threads", Kind.RATE),
     WRITES_WITH_PAGES("Durable writes by those 4 threads", Kind.RATE),
+    HANDLE_UPDATE("Update an order and its index entry with begin and commit", Kind.RATE),
     DELETE("Delete all orders and their index, durable", Kind.SECONDS);
 
     /** What a result measures. */

@@ -51,6 +51,8 @@ final class ApplicationWorkloads {
             increment(ApplicationMetric.COUNTER_1, 1, new Counters(database, keys + 1L, 1));
             addAndTake(ApplicationMetric.QUEUE_64, MANY_THREADS, new JobQueue(database));
             addAndTake(ApplicationMetric.QUEUE_1, 1, new JobQueue(database));
+            Database handles = database.withHandles();
+            increment(ApplicationMetric.HANDLES_64, MANY_THREADS, new Counters(handles, keys + 2L, keys));
         }
     }
 
@@ -88,6 +90,9 @@ final class ApplicationWorkloads {
             orders.verify(database);
             readPages(orders, database, directory);
 
+            Database handles = database.withHandles();
+            recorder.rate(ApplicationMetric.HANDLE_UPDATE, 1, () -> orders.update(handles));
+            orders.verify(database);
             recorder.time(ApplicationMetric.DELETE, 1, database::deleteOrders);
             orders.verifyDeleted(database);
         }

@@ -30,6 +30,11 @@ interface Database extends AutoCloseable {
         return page(customer);
     }
 
+    /** Returns the same database, on which {@link #increment} and {@link #save} call begin and commit themselves. */
+    default Database withHandles() {
+        return this;
+    }
+
     long countOrders() throws SQLException;
 
     /** Durably deletes all orders and their index entries, not necessarily atomically. */

@@ -6,6 +6,9 @@ import io.stave.KeySpace;
 import io.stave.Range;
 import io.stave.Snapshot;
 import io.stave.Stave;
+import io.stave.Transaction;
+import io.stave.TransactionConflictException;
+import io.stave.TransactionHandle;
 import io.stave.TransactionTable;
 import io.stave.TypedEntry;
 import io.stave.TypedStave;
@@ -15,6 +18,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
 
 /** The application on Stave with default options, using the key spaces, transactions and index of the guide. */
 final class StaveDatabase implements Database {
@@ -25,6 +30,7 @@ final class StaveDatabase implements Database {
     private static final WriteOptions NO_FSYNC = WriteOptions.defaults().durability(Durability.OS);
 
     private final Stave store;
+    private final boolean handles;
     private final KeySpace orderSpace;
     private final KeySpace indexSpace;
     private final TypedStave<Long, Long> counters;
@@ -34,7 +40,12 @@ final class StaveDatabase implements Database {
     private final TypedStave<IndexKey, String> byCustomer;
 
     StaveDatabase(Path directory) {
-        store = Stave.open(directory);
+        this(Stave.open(directory), false);
+    }
+
+    private StaveDatabase(Stave store, boolean handles) {
+        this.store = store;
+        this.handles = handles;
         orderSpace = store.space("orders");
         indexSpace = store.space("by-customer");
         counters = store.space("counters").typed(Codec.LONG, Codec.LONG);
@@ -45,8 +56,28 @@ final class StaveDatabase implements Database {
     }
 
     @Override
+    public Database withHandles() {
+        return new StaveDatabase(store, true);
+    }
+
+    private <R> R transaction(Function<Transaction, R> function, WriteOptions options) {
+        if (!handles) {
+            return store.transaction(function, options);
+        }
+        while (true) {
+            try (TransactionHandle tx = store.begin()) {
+                R result = function.apply(tx);
+                tx.commit(Objects.requireNonNullElse(options.durability(), store.durability()));
+                return result;
+            } catch (TransactionConflictException e) {
+                // Another thread has chosen the same key.
+            }
+        }
+    }
+
+    @Override
     public long increment(long counter) {
-        return store.transaction(tx -> tx.on(counters).increment(counter, 1));
+        return transaction(tx -> tx.on(counters).increment(counter, 1), WriteOptions.defaults());
     }
 
     @Override
@@ -79,7 +110,7 @@ final class StaveDatabase implements Database {
 
     @Override
     public void save(List<Order> changed) {
-        store.runInTransaction(
+        transaction(
                 tx -> {
                     TransactionTable<Long, byte[]> table = tx.on(orders);
                     TransactionTable<IndexKey, String> index = tx.on(byCustomer);
@@ -91,6 +122,7 @@ final class StaveDatabase implements Database {
                         table.put(order.id(), encode(order));
                         index.put(new IndexKey(order.customer(), order.id()), "");
                     }
+                    return changed;
                 },
                 NO_FSYNC);
     }

@@ -1,5 +1,6 @@
 package io.stave.engine.blob;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.BlobUpload;
 import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
@@ -36,7 +37,7 @@ final class ResumableUpload implements BlobUpload, Blobs.OpenBlob {
 
     private final Mutex mutex = new Mutex(LockRank.JOB_STEP);
 
-    // All guarded by the mutex.
+    @GuardedBy("mutex")
     private final TreeMap<Integer, Chunk> chunks;
 
     /** The chunks that may have a journal entry, including those whose entry failed to be written or removed. */
@@ -161,6 +162,7 @@ final class ResumableUpload implements BlobUpload, Blobs.OpenBlob {
         }
     }
 
+    @GuardedBy("mutex")
     private long checkedLength() {
         long length = 0;
         for (int index = 0; index < chunks.size(); index++) {

@@ -1,5 +1,6 @@
 package io.stave.engine.blob;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.BlobWriter;
 import io.stave.StoreClosedException;
 import io.stave.engine.blob.BlobCommit.Condition;
@@ -30,13 +31,25 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
 
     private final Mutex mutex = new Mutex(LockRank.JOB_STEP);
 
-    // All guarded by the mutex.
+    @GuardedBy("mutex")
     private ByteBuffer buffer;
+
+    @GuardedBy("mutex")
     private @Nullable BlobOutput output;
+
+    @GuardedBy("mutex")
     private int chunks;
+
+    @GuardedBy("mutex")
     private long length;
+
+    @GuardedBy("mutex")
     private long expected = UNKNOWN;
+
+    @GuardedBy("mutex")
     private boolean ended;
+
+    @GuardedBy("mutex")
     private boolean left;
 
     /** Whether a write has consumed only part of its bytes. Stays set after a failure. */
@@ -100,6 +113,7 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
      * Makes room in the full buffer: doubles it while the value could still be inline, and otherwise flushes its
      * chunks.
      */
+    @GuardedBy("mutex")
     private void makeRoom() {
         if (output == null && !(buffer.capacity() >= chunkLength && blobs.isBlobLength(length + 1))) {
             ByteBuffer longer = ByteBuffer.allocate((int) Math.min(2L * buffer.capacity(), Integer.MAX_VALUE));
@@ -113,6 +127,7 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
     }
 
     /** Writes chunks from the buffer while it holds at least {@code minBytes} bytes. */
+    @GuardedBy("mutex")
     private void writeChunks(int minBytes) {
         BlobOutput to = output;
         if (to == null) {
@@ -200,6 +215,7 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
         }
     }
 
+    @GuardedBy("mutex")
     private BlobReference finish() {
         BlobOutput whole = output;
         if (whole == null) {
@@ -228,6 +244,7 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
         }
     }
 
+    @GuardedBy("mutex")
     private void end() {
         ended = true;
         buffer = ByteBuffer.allocate(0);
@@ -260,6 +277,7 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
         }
     }
 
+    @GuardedBy("mutex")
     private void ensureActive() {
         if (left) {
             throw new StoreClosedException();

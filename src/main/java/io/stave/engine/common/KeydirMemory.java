@@ -1,5 +1,6 @@
 package io.stave.engine.common;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.TableMemory;
@@ -18,8 +19,9 @@ public final class KeydirMemory implements TableMemory {
 
     private final Mutex mutex = new Mutex(LockRank.MEMORY);
 
-    // The deallocator of each table. Guarded by the mutex.
+    // The deallocator of each table.
     @SuppressWarnings("IdentityHashMapUsage") // buffers are keyed by identity, not content
+    @GuardedBy("mutex")
     private final Map<ByteBuffer, Runnable> tables = new IdentityHashMap<>();
 
     public KeydirMemory(StoreDirectory directory, Consumer<Runnable> retire) {

@@ -1,5 +1,6 @@
 package io.stave.engine.common;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.RecoveryProgress;
 import io.stave.RecoveryProgress.Phase;
 import io.stave.engine.lock.Mutex;
@@ -11,9 +12,13 @@ public final class ProgressMeter {
 
     private final Mutex mutex = new Mutex();
 
-    // Guarded by the mutex.
+    @GuardedBy("mutex")
     private Phase phase = Phase.INSPECT;
+
+    @GuardedBy("mutex")
     private long done;
+
+    @GuardedBy("mutex")
     private long total;
 
     public ProgressMeter(RecoveryProgress listener) {

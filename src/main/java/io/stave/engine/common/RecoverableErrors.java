@@ -1,5 +1,6 @@
 package io.stave.engine.common;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.lock.Mutex;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -71,8 +72,10 @@ public final class RecoverableErrors {
 
     private final Mutex mutex = new Mutex();
 
-    // Guarded by the mutex.
+    @GuardedBy("mutex")
     private final Map<Work, Failing> failing = new EnumMap<>(Work.class);
+
+    @GuardedBy("mutex")
     private final Map<Work, Long> logged = new EnumMap<>(Work.class);
 
     /** Whether any work is failing. */

@@ -1,5 +1,6 @@
 package io.stave.engine.disk;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.ReadableFile;
@@ -38,8 +39,10 @@ public final class Reserve {
 
     private final Mutex mutex = new Mutex(LockRank.RESERVE);
 
-    // Guarded by the mutex; the length may also be read without it.
+    /** Written under the mutex. */
     private volatile long length;
+
+    @GuardedBy("mutex")
     private @Nullable WritableFile file;
 
     /** Whether the file was truncated and has not been fully regrown. */

@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.io.MemorySlab.Layout;
 import io.stave.engine.lock.Interrupts;
 import io.stave.engine.lock.LockRank;
@@ -54,11 +55,17 @@ final class MemoryFile implements Closeable {
     /** The store directory, where any leftover file must be ours. Null if it is not a candidate. */
     private final @Nullable Path own;
 
-    /** The open backing file. Guarded by the lock, as are the next three fields. */
+    /** The open backing file. */
+    @GuardedBy("lock")
     private @Nullable FileChannel channel;
 
-    private volatile Path file; // also read without the lock, for messages
+    /** Written under the lock, and read without it for messages. */
+    private volatile Path file;
+
+    @GuardedBy("lock")
     private boolean filled;
+
+    @GuardedBy("lock")
     private long length;
 
     /** Tries the store directory first, since it has space and is on a disk. */
@@ -124,6 +131,7 @@ final class MemoryFile implements Closeable {
         return allocate(slab, bytes);
     }
 
+    @GuardedBy("lock")
     private Mapping mapInFirstUsable(int bytes) throws IOException {
         IOException failure = null;
         for (boolean fill : new boolean[] {false, true}) {
@@ -151,6 +159,7 @@ final class MemoryFile implements Closeable {
         return earlier;
     }
 
+    @GuardedBy("lock")
     private FileChannel create(Path place, boolean fill) throws IOException {
         if (place.equals(own)) {
             removeLeftovers(place); // elsewhere, such a file may belong to another process
@@ -169,6 +178,7 @@ final class MemoryFile implements Closeable {
         return created;
     }
 
+    @GuardedBy("lock")
     private MemorySlab mapIn(FileChannel open, int bytes) throws IOException {
         try {
             return mapIn(open, Layout.of(bytes, !filled));
@@ -180,6 +190,7 @@ final class MemoryFile implements Closeable {
         }
     }
 
+    @GuardedBy("lock")
     private MemorySlab mapIn(FileChannel open, Layout layout) throws IOException {
         try {
             if (filled) {
@@ -212,6 +223,7 @@ final class MemoryFile implements Closeable {
     }
 
     /** Zero-fills the file up to this length. On a full disk, restores the old length. */
+    @GuardedBy("lock")
     private void fill(FileChannel open, long bytes) throws IOException {
         ByteBuffer zeros = ByteBuffer.allocate(FILL_STEP);
         try {
@@ -260,6 +272,7 @@ final class MemoryFile implements Closeable {
         }
     }
 
+    @GuardedBy("lock")
     private void closeFile() throws IOException {
         FileChannel open = channel;
         channel = null;

@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.lock.Mutex;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -40,11 +41,20 @@ final class MemoryPool {
     private final AtomicLong usedBytes = new AtomicLong();
     private final Mutex lock = new Mutex();
 
-    // Guarded by the lock. Oldest first.
+    // Oldest first.
+    @GuardedBy("lock")
     private final List<MemoryRegion> unused = new ArrayList<>();
+
+    @GuardedBy("lock")
     private final ArrayDeque<MemorySlab> spare = new ArrayDeque<>();
+
+    @GuardedBy("lock")
     private long unusedBytes;
+
+    @GuardedBy("lock")
     private long spareBytes;
+
+    @GuardedBy("lock")
     private boolean closed;
 
     MemoryPool() {
@@ -135,6 +145,7 @@ final class MemoryPool {
         }
     }
 
+    @GuardedBy("lock")
     private void trim() {
         while (!spare.isEmpty() && (closed || isOverLimit())) {
             MemorySlab oldest = spare.remove();
@@ -143,15 +154,18 @@ final class MemoryPool {
         }
     }
 
+    @GuardedBy("lock")
     private boolean isOverLimit() {
         return spareBytes > usedBytes.get() / SHARE && (unusedBytes > ALLOWANCE || sharedBytes.get() > PROCESS_BUDGET);
     }
 
+    @GuardedBy("lock")
     private void addSpare(long bytes) {
         spareBytes += bytes;
         sharedBytes.addAndGet(bytes);
     }
 
+    @GuardedBy("lock")
     private void unmap(MemorySlab slab) {
         for (MemoryRegion region : slab.regions()) {
             remove(region);
@@ -159,6 +173,7 @@ final class MemoryPool {
         slab.unmap();
     }
 
+    @GuardedBy("lock")
     private void remove(MemoryRegion region) {
         if (unused.remove(region)) {
             unusedBytes -= region.touched();

@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.io.Closeable;
@@ -33,9 +34,13 @@ final class OverwriteWindow implements Closeable {
     private final NamedFile file;
     private final PositionalChannel channel;
 
-    // Guarded by the lock.
+    @GuardedBy("lock")
     private @Nullable Mapping mapping;
+
+    @GuardedBy("lock")
     private long start;
+
+    @GuardedBy("lock")
     private boolean disabled = !FSYNC_COVERS_MAPPINGS;
 
     OverwriteWindow(NamedFile file, PositionalChannel channel) {
@@ -63,6 +68,7 @@ final class OverwriteWindow implements Closeable {
      * Writes as much as fits in the window at this offset, and returns the count. On failure, disables the window and
      * returns 0.
      */
+    @GuardedBy("lock")
     private int store(ByteBuffer source, long at) {
         try {
             ByteBuffer mapped = mappingAt(at);
@@ -83,6 +89,7 @@ final class OverwriteWindow implements Closeable {
     }
 
     /** Returns the mapping that covers this offset. */
+    @GuardedBy("lock")
     private ByteBuffer mappingAt(long offset) throws IOException {
         Mapping present = mapping;
         if (present == null || offset < start || offset - start >= present.length()) {
@@ -91,6 +98,7 @@ final class OverwriteWindow implements Closeable {
         return present.buffer();
     }
 
+    @GuardedBy("lock")
     private Mapping move(long offset) throws IOException {
         release();
         long length = channel.length();
@@ -124,6 +132,7 @@ final class OverwriteWindow implements Closeable {
         return true;
     }
 
+    @GuardedBy("lock")
     private void release() {
         Mapping held = mapping;
         mapping = null;

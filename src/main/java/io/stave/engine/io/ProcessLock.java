@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.lock.Interrupts;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
@@ -52,10 +53,16 @@ final class ProcessLock implements Closeable {
 
     private final Mutex lock = new Mutex(LockRank.PROCESS);
 
-    // Guarded by the lock.
+    @GuardedBy("lock")
     private AsynchronousFileChannel channel;
+
+    @GuardedBy("lock")
     private @Nullable Object fileKey;
+
+    @GuardedBy("lock")
     private @Nullable Regions regions;
+
+    @GuardedBy("lock")
     private @Nullable String lossReason;
 
     private ProcessLock(
@@ -227,6 +234,7 @@ final class ProcessLock implements Closeable {
      *
      * @throws LockLostException if another process holds it or has held it
      */
+    @SuppressWarnings("GuardedBy") // the lambda runs before the lock is released
     void renew() throws IOException {
         lock.lock();
         try {
@@ -256,6 +264,7 @@ final class ProcessLock implements Closeable {
     }
 
     /** An interrupt must not shorten the retry period, during which other processes may be probing the lock (I13). */
+    @GuardedBy("lock")
     private boolean reacquire() throws IOException {
         Regions held = Objects.requireNonNull(regions);
         for (int i = 0; i < ATTEMPTS; i++) {
@@ -274,6 +283,7 @@ final class ProcessLock implements Closeable {
     }
 
     /** Locks a new file after the old one was deleted, since a lock on a deleted file excludes no process. */
+    @GuardedBy("lock")
     private void lockNewFile() throws IOException {
         AsynchronousFileChannel created;
         try {
@@ -306,10 +316,11 @@ final class ProcessLock implements Closeable {
     public void close() throws IOException {
         lock.lock();
         try {
-            if (channel.isOpen()) {
+            AsynchronousFileChannel locked = channel;
+            if (locked.isOpen()) {
                 exclusively(key, directory, name, file -> {
                     HELD.remove(key);
-                    channel.close();
+                    locked.close();
                     return true;
                 });
             }

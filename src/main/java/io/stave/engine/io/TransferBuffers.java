@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.lock.Mutex;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -33,9 +34,13 @@ public final class TransferBuffers {
     private final Mutex lock = new Mutex();
     private final Condition returned = lock.newCondition();
 
-    // Guarded by the lock.
+    @GuardedBy("lock")
     private final ArrayDeque<ByteBuffer> free;
+
+    @GuardedBy("lock")
     private int allocated;
+
+    @GuardedBy("lock")
     private int allocating;
 
     TransferBuffers(int maxBuffers, IntFunction<ByteBuffer> allocator) {

@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.io.File;
@@ -36,10 +37,12 @@ final class WindowsFiles {
     private final Mutex lock = new Mutex(LockRank.FILE);
     private final Path directory;
 
-    /** Files that were renamed aside and could not be deleted yet. Guarded by the lock. */
+    /** Files that were renamed aside and could not be deleted yet. */
+    @GuardedBy("lock")
     private final Set<Path> pending = new HashSet<>();
 
-    /** Whether {@link #pending} includes the files that earlier processes left. Guarded by the lock. */
+    /** Whether {@link #pending} includes the files that earlier processes left. */
+    @GuardedBy("lock")
     private boolean scanned;
 
     WindowsFiles(Path directory) {
@@ -111,6 +114,7 @@ final class WindowsFiles {
         }
     }
 
+    @GuardedBy("lock")
     private boolean findLeftovers() {
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, DELETED + "*" + SUFFIX)) {
             files.forEach(pending::add);

@@ -241,7 +241,7 @@ final class TableBucket {
 
     /** Monotonic in the fingerprint. */
     private int home(long high) {
-        return (int) ((high << depth >>> Integer.SIZE) * homes >>> Integer.SIZE);
+        return (int) ((((high << depth) >>> Integer.SIZE) * homes) >>> Integer.SIZE);
     }
 
     private long high(int slot) {

@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.engine.common.StoreLog;
@@ -56,8 +57,11 @@ public final class Sweeper {
     private final Mutex sweeping = new Mutex(LockRank.JOB_STEP);
     private volatile boolean closed;
 
-    // When the last sweep of unsealed segments ended, and the pause before the next. Guarded by the lock.
+    // When the last sweep of unsealed segments ended, and the pause before the next.
+    @GuardedBy("sweeping")
     private long unsealedSwept;
+
+    @GuardedBy("sweeping")
     private long unsealedPause;
 
     public Sweeper(EngineContext store, KeydirUpdater keydirUpdater, LongSupplier nanos) {
@@ -90,6 +94,7 @@ public final class Sweeper {
         }
     }
 
+    @GuardedBy("sweeping")
     private void sweepUnsealed(List<Segment> unsealed, long now) {
         long began = nanos.getAsLong();
         if (began - unsealedSwept < unsealedPause) {
@@ -127,6 +132,7 @@ public final class Sweeper {
         sweeping.unlock();
     }
 
+    @GuardedBy("sweeping")
     private long next(long now) {
         long next = Segment.NO_EXPIRY;
         long left = unsealedPause - (nanos.getAsLong() - unsealedSwept);

@@ -1,5 +1,6 @@
 package io.stave.engine.readonly;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.CorruptionException;
 import io.stave.Options;
 import io.stave.RecoveryProgress.Phase;
@@ -102,7 +103,8 @@ public final class SecondaryStore {
      */
     private boolean halfRefreshed;
 
-    /** Whether an incremental refresh has run, which does not track expiries. Guarded by the lock. */
+    /** Whether an incremental refresh has run, which does not track expiries. */
+    @GuardedBy("refreshLock")
     private boolean refreshed;
 
     private SecondaryStore(
@@ -305,6 +307,7 @@ public final class SecondaryStore {
         }
     }
 
+    @SuppressWarnings("GuardedBy") // the lambda runs before the lock is released
     private PreparedRefresh plan(SecondaryView previous, Manifest manifest, MappedSegments mappedSegments)
             throws IOException {
         boolean descends = Lineage.descends(directory, manifest, previous);
@@ -336,6 +339,7 @@ public final class SecondaryStore {
         return firstLoad.awaitReport();
     }
 
+    @GuardedBy("refreshLock")
     private boolean apply(IncrementalRefresh refresh, Manifest manifest) {
         long before = view.version();
         RetentionState retention = manifest.retention();

@@ -1,5 +1,6 @@
 package io.stave.engine.recovery;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.StoreIOException;
@@ -35,8 +36,10 @@ final class BackgroundLoad {
 
     private final Mutex mutex = new Mutex(LockRank.WORKER);
 
-    // Guarded by the mutex.
+    @GuardedBy("mutex")
     private @Nullable StaveException failure;
+
+    @GuardedBy("mutex")
     private CompletableFuture<?> task = CompletableFuture.completedFuture(null);
 
     BackgroundLoad(Path store, Scheduler scheduler) {

@@ -1,5 +1,6 @@
 package io.stave.engine.segments;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.format.manifest.RetentionState.Mark;
@@ -37,9 +38,13 @@ public final class ChangeRetention {
 
     private final Mutex mutex = new Mutex();
 
-    // Guarded by the mutex.
+    @GuardedBy("mutex")
     private long from;
+
+    @GuardedBy("mutex")
     private long followed = NEVER;
+
+    @GuardedBy("mutex")
     private boolean noted;
 
     /** The {@link System#nanoTime} at which the clock was found to have gone back, or 0. */
@@ -141,11 +146,13 @@ public final class ChangeRetention {
         }
     }
 
+    @GuardedBy("mutex")
     private boolean keeps(long now) {
         return always || (keepMillis > 0 && followed != NEVER && now - followed < keepMillis);
     }
 
     /** Whether the clock has gone back too recently to be trusted, since it may be wrong only briefly. */
+    @GuardedBy("mutex")
     private boolean isBehind(long now) {
         long latest = marks.isEmpty()
                 ? followed
@@ -160,6 +167,7 @@ public final class ChangeRetention {
         return System.nanoTime() - behindSince < CLOCK_GRACE_NANOS;
     }
 
+    @GuardedBy("mutex")
     private void note(long now, long last) {
         if (isBehind(now)) {
             return;

@@ -1,5 +1,6 @@
 package io.stave.engine.segments;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.Stats;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.keydir.Location;
@@ -22,9 +23,10 @@ public final class LiveBlobs {
 
     private final Mutex mutex = new Mutex();
 
-    // Guarded by the mutex.
+    @GuardedBy("mutex")
     private final Long2ObjectHashMap<Live> byLocation = new Long2ObjectHashMap<>();
     /** Unreferenced blobs awaiting deletion. */
+    @GuardedBy("mutex")
     private List<BlobReference> unreferenced = new ArrayList<>();
 
     private long count;

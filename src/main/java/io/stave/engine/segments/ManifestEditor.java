@@ -1,5 +1,6 @@
 package io.stave.engine.segments;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.StaveException;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.Failures;
@@ -50,11 +51,19 @@ public final class ManifestEditor {
 
     private final Mutex mutex = new Mutex(LockRank.MANIFEST);
 
-    // Guarded by the mutex.
+    @GuardedBy("mutex")
     private Manifest manifest;
+
+    @GuardedBy("mutex")
     private long nextSegmentId;
+
+    @GuardedBy("mutex")
     private boolean closing;
+
+    @GuardedBy("mutex")
     private boolean mergedFileChecked;
+
+    @GuardedBy("mutex")
     private boolean edited;
 
     private volatile long sequenceCeiling;
@@ -217,7 +226,8 @@ public final class ManifestEditor {
         mutex.lock();
         try {
             if (nextSegmentId > manifest.segmentIdCeiling()) {
-                edit(m -> m.withSegmentIdCeiling(nextSegmentId + SEGMENT_ID_BLOCK - 1));
+                long ceiling = nextSegmentId + SEGMENT_ID_BLOCK - 1;
+                edit(m -> m.withSegmentIdCeiling(ceiling));
             }
             return nextSegmentId++;
         } finally {
@@ -270,6 +280,7 @@ public final class ManifestEditor {
         }
     }
 
+    @GuardedBy("mutex")
     private void writeMergedFile() {
         errorHandler.check();
         try {
@@ -289,8 +300,9 @@ public final class ManifestEditor {
     public void closeCleanly(long lastSequence) {
         mutex.lock();
         try {
+            long lastId = nextSegmentId - 1;
             edit(m -> m.withSequenceCeiling(lastSequence)
-                    .withSegmentIdCeiling(nextSegmentId - 1)
+                    .withSegmentIdCeiling(lastId)
                     .withHistory(m.history().extendedTo(lastSequence)));
         } finally {
             mutex.unlock();

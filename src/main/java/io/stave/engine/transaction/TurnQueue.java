@@ -52,11 +52,11 @@ public final class TurnQueue {
 
     // Each sleeper in the queue makes the next call sleep too, which costs more than a short function does. So a call
     // retries without a ticket at first, and a waiter spins at the start of the holder's attempt.
-    static final long UNQUEUED_NANOS = Long.getLong("UNQUEUED", 200_000);
-    static final long SPIN_NANOS = Long.getLong("SPIN", 50_000);
+    static final long UNQUEUED_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
+    static final long SPIN_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
     /** An attempt that takes this long is too expensive to repeat that often, and claims whole ranges at once. */
-    static final long SLOW_NANOS = Long.getLong("SLOW", 20_000_000);
+    static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private static final long NO_TICKET = Long.MAX_VALUE;
     private static final AtomicLong TICKETS = new AtomicLong();

@@ -1,5 +1,6 @@
 package io.stave.engine.write;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.keydir.Location;
@@ -27,9 +28,13 @@ final class Conditions {
 
     private final Mutex lock;
 
-    // Guarded by the lock.
+    @GuardedBy("lock")
     private final Location found = new Location();
+
+    @GuardedBy("lock")
     private boolean timeRead;
+
+    @GuardedBy("lock")
     private long now;
 
     Conditions(ReadPath reads, ExpiryClock clock, Mutex lock) {
@@ -72,13 +77,16 @@ final class Conditions {
     }
 
     /** Starts evaluating a new request. Called under the lock. */
+    @SuppressWarnings("GuardedBy") // the caller holds the same lock through its own field
     void begin() {
         assert lock.isHeldByCurrentThread();
         timeRead = false;
     }
 
     /** Reads the clock once per request. Otherwise its conditions could jointly see a state that never existed. */
+    @SuppressWarnings("GuardedBy") // as above
     long now() {
+        assert lock.isHeldByCurrentThread();
         if (!timeRead) {
             now = clock.now();
             timeRead = true;
@@ -91,7 +99,9 @@ final class Conditions {
     }
 
     /** Evaluates the condition of one write. Called under the lock. */
+    @SuppressWarnings("GuardedBy") // as above
     Decision evaluate(Write write, GroupQueue groups) {
+        assert lock.isHeldByCurrentThread();
         if (write.condition == Write.Condition.ALWAYS) {
             return Decision.APPLY;
         }

@@ -1,6 +1,7 @@
 package io.stave.engine.format.compression;
 
 import com.github.luben.zstd.util.Native;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.CompressionUnavailableException;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.RealDirectory;
@@ -43,7 +44,8 @@ public final class ZstdLibrary {
     /** Why loading is deferred, or null if it is not. */
     private static volatile @Nullable String noSpace;
 
-    /** The store directory that lacked space, if the temporary directory is unusable. Guarded by the lock. */
+    /** The store directory that lacked space, if the temporary directory is unusable. */
+    @GuardedBy("LOCK")
     private static @Nullable Path fullStore;
 
     private ZstdLibrary() {}
@@ -124,6 +126,7 @@ public final class ZstdLibrary {
     }
 
     /** Must precede any other use of zstd-jni, whose classes stay unusable if their initializers cannot load it. */
+    @GuardedBy("LOCK")
     private static void load(@Nullable Path store, boolean forRead) {
         String earlier = noSpace;
         try {
@@ -155,6 +158,7 @@ public final class ZstdLibrary {
      * Throws {@code failure} unless the store's directory works. It is not tried after a lack of space, since it is
      * probably on the same disk, whose space only a {@link Lender} may give away.
      */
+    @GuardedBy("LOCK")
     private static void loadThroughStore(@Nullable Path store, LinkageError failure) {
         // The store may not exist yet, since a failed open must create nothing.
         Path directory = store == null ? null : RealDirectory.nearestExisting(store);
@@ -177,6 +181,7 @@ public final class ZstdLibrary {
         }
     }
 
+    @GuardedBy("LOCK")
     private static boolean borrowSpace() {
         for (Lender lender = LENDERS.poll(); lender != null; lender = LENDERS.poll()) {
             Path directory = lender.lend(UNPACKED_BYTES);
@@ -187,6 +192,7 @@ public final class ZstdLibrary {
         return false;
     }
 
+    @GuardedBy("LOCK")
     private static Path temporaryDirectory() {
         return fullStore == null
                 ? Path.of(System.getProperty("ZstdTempFolder", System.getProperty("java.io.tmpdir")))

@@ -1,5 +1,6 @@
 package io.stave.engine.keydir.chronicle;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.keydir.RecordOrder;
@@ -23,10 +24,16 @@ final class ChronicleShard {
     private volatile int count;
     private volatile boolean closed;
 
-    // Guarded by the lock.
+    @GuardedBy("lock")
     private boolean filling = true;
+
+    @GuardedBy("lock")
     private long keyBytes;
+
+    @GuardedBy("lock")
     private int tombstones;
+
+    @GuardedBy("lock")
     private long expected;
 
     ChronicleShard(MapAllocator maps) {
@@ -245,6 +252,7 @@ final class ChronicleShard {
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes at a time
+    @GuardedBy("lock")
     private void set(Probe probe, boolean there, int segment, long packed, long order) {
         int length = probe.key.length;
         OffHeapMap current = there ? Objects.requireNonNull(offHeap) : roomFor(length);
@@ -265,6 +273,7 @@ final class ChronicleShard {
     }
 
     /** Returns the map, after making room for one more key of this length. */
+    @GuardedBy("lock")
     private OffHeapMap roomFor(int length) {
         OffHeapMap current = offHeap;
         if (current == null) {
@@ -277,6 +286,7 @@ final class ChronicleShard {
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes at a time
+    @GuardedBy("lock")
     private void remove(Probe probe, Location previous) {
         OffHeapMap current = Objects.requireNonNull(offHeap);
         if (current.capacity.isSparse(count)) {
@@ -289,6 +299,7 @@ final class ChronicleShard {
     }
 
     /** Replaces the map with a copy. Readers may keep using the old one, which no longer changes. */
+    @GuardedBy("lock")
     private OffHeapMap rebuild(OffHeapMap old, MapCapacity wanted, boolean keepTombstones) {
         MapCapacity plan = wanted;
         for (int i = 0; ; i++) {

@@ -1,5 +1,6 @@
 package io.stave.engine.keydir.chronicle;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.util.Collections;
@@ -14,7 +15,7 @@ final class MapAllocator {
 
     private final Mutex mutex = new Mutex(LockRank.DRAFT);
 
-    // Guarded by the mutex.
+    @GuardedBy("mutex")
     private final Set<OffHeapMap> open = Collections.newSetFromMap(new IdentityHashMap<>());
 
     MapAllocator(Consumer<Runnable> retire) {

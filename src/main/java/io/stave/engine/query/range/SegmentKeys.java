@@ -1,5 +1,6 @@
 package io.stave.engine.query.range;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.CorruptionException;
 import io.stave.engine.format.hint.HintSorter;
 import io.stave.engine.format.segment.RecordCursor;
@@ -32,9 +33,13 @@ final class SegmentKeys {
     private final ReadableFile file;
     private final Mutex lock;
 
-    // Guarded by the lock.
+    @GuardedBy("lock")
     private final List<SortedRecords> runs = new ArrayList<>();
+
+    @GuardedBy("lock")
     private long end = SegmentHeader.LENGTH;
+
+    @GuardedBy("lock")
     private @Nullable CorruptionException damage;
 
     SegmentKeys(Segment segment, ReadableFile file, boolean ofSnapshot) {
@@ -68,6 +73,7 @@ final class SegmentKeys {
         }
     }
 
+    @GuardedBy("lock")
     private void sortUpTo(long length, ScanWorkspace scan) throws IOException {
         if (end < length && damage == null) {
             try {
@@ -110,6 +116,7 @@ final class SegmentKeys {
     }
 
     /** Reads the keys from a hint in the old, unsorted format, which is still smaller than the segment. */
+    @SuppressWarnings("GuardedBy") // the lambda runs before the lock is released
     void readUnsorted(SegmentHint hint, long length, ScanWorkspace scan) throws IOException {
         lock.lock();
         try {
@@ -134,6 +141,7 @@ final class SegmentKeys {
         }
     }
 
+    @GuardedBy("lock")
     private void read(long length, ScanWorkspace scan) throws IOException {
         SegmentWalk walk = scan.walk();
         walk.open(file, segment.storeId(), segment.id(), end, length);
@@ -157,6 +165,7 @@ final class SegmentKeys {
         }
     }
 
+    @GuardedBy("lock")
     private void addRun(HintSorter sorter, long runEnd, ScanWorkspace scan) throws IOException {
         if (sorter.count() > 0) {
             // Sealed segments without a hint may be many, so they save the memory of abbreviations.
@@ -166,6 +175,7 @@ final class SegmentKeys {
     }
 
     /** Adds a run, merging it with earlier ones to keep their number logarithmic. */
+    @GuardedBy("lock")
     private void addRun(SortedRecords run, ScanWorkspace scan) throws IOException {
         SortedRecords merged = run;
         int left = runs.size();

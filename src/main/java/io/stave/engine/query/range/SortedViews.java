@@ -34,7 +34,7 @@ public final class SortedViews {
     private final Supplier<List<Segment>> segments;
     private final StoreDirectory directory;
     private final Scheduler scheduler;
-    private final Mutex lock = new Mutex(LockRank.JOB);
+    private final Mutex lock = new Mutex(LockRank.JOB_STEP);
     private final AtomicLong seeks = new AtomicLong();
     private final AtomicBoolean running = new AtomicBoolean();
     private volatile long cost = MIN_COST;

@@ -1,5 +1,6 @@
 package io.stave.engine.query.size;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.Range;
 import io.stave.Snapshot;
 import io.stave.SnapshotOverflowException;
@@ -96,9 +97,13 @@ public final class SpaceSizes {
     private final ExpiryClock clock;
     private final TableMemory memory;
 
-    // Guarded by the lock, which writers hold through a field of their own.
+    @GuardedBy("lock")
     private final Map<ByteBuffer, Counter> counters = new HashMap<>();
+
+    @GuardedBy("lock")
     private byte[] keyCopy = {};
+
+    @GuardedBy("lock")
     private boolean closed;
 
     // Written under the lock, so that statistics need not wait for it.
@@ -149,6 +154,7 @@ public final class SpaceSizes {
         }
     }
 
+    @GuardedBy("lock")
     private boolean makeRoom() {
         if (counters.size() == MAX_SPACES) {
             counters.values().stream()
@@ -239,6 +245,7 @@ public final class SpaceSizes {
     // ---- writers
 
     /** Called under the lock after a put. {@code replaced} is the key's previous record, if any. */
+    @SuppressWarnings("GuardedBy") // the caller holds the same lock through its own field
     public void put(long high, int low, Key key, @Nullable Location replaced, long expiry) {
         if (!counters.isEmpty() && (replaced == null || expires(replaced) || expiry != RecordFormat.NO_EXPIRY)) {
             changed(high, low, key, replaced, true, expiry);
@@ -246,12 +253,14 @@ public final class SpaceSizes {
     }
 
     /** Called under the lock after a delete or a sweep has removed a key from the keydir. */
+    @SuppressWarnings("GuardedBy") // as above
     public void removed(long high, int low, Key key, Location record) {
         if (!counters.isEmpty()) {
             changed(high, low, key, record, false, RecordFormat.NO_EXPIRY);
         }
     }
 
+    @GuardedBy("lock")
     private void changed(long high, int low, Key key, @Nullable Location previous, boolean present, long expiry) {
         assert lock.isHeldByCurrentThread();
         try {
@@ -267,6 +276,7 @@ public final class SpaceSizes {
     }
 
     /** Without memory for an expiry, the counters are dropped, and the write is not affected. */
+    @GuardedBy("lock")
     private void change(
             @Nullable Counter counter, long high, int low, @Nullable Location previous, boolean present, long expiry) {
         try {
@@ -282,6 +292,7 @@ public final class SpaceSizes {
     }
 
     /** The table cannot list the expiries of one space, so all are freed together. That is rare. */
+    @GuardedBy("lock")
     private void drop(Counter counter) {
         if (!counter.dropped && counter.hasExpiringKeys()) {
             dropAll();
@@ -292,6 +303,7 @@ public final class SpaceSizes {
         }
     }
 
+    @GuardedBy("lock")
     private void dropAll() {
         counters.values().forEach(counter -> counter.dropped = true);
         counters.clear();
