@@ -15,9 +15,10 @@ public enum Isolation {
     SERIALIZABLE,
 
     /**
-     * The commit fails only if a key that the transaction writes has been written since it began. Reads take no memory
-     * and never cause a conflict. Two transactions can therefore each break a rule that spans several keys, by writing
-     * different ones (<i>write skew</i>). To prevent that, have both write a common key.
+     * The commit fails only if a key that the transaction writes has been written or has expired since it began. A key
+     * that was absent then and is absent again does not count. Reads take no memory and never cause a conflict. Two
+     * transactions can therefore each break a rule that spans several keys, by writing different ones (<i>write
+     * skew</i>). To prevent that, have both write a common key.
      */
     SNAPSHOT
 }

@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Cost.</b> Opening and closing take microseconds, and wait for no fsync. An open snapshot uses off-heap memory,
  * up to {@link Options#snapshotBytes()}, for every key that is subsequently overwritten, deleted or expired: up to 35
- * bytes per key and 8 KiB in total, and briefly another 256 KiB. Unchanged keys cost nothing, and snapshots share these
- * entries, so a write or get costs about the same however many are open. A snapshot also keeps merged segments from
- * being deleted (see {@link #pinnedBytes()}), so close it promptly.
+ * bytes per key from 100,000 keys on, up to 52 below that, and 8 KiB in total, and briefly another 256 KiB. Unchanged
+ * keys cost nothing, and snapshots share these entries, so a write or get costs about the same however many are open. A
+ * snapshot also keeps merged segments from being deleted (see {@link #pinnedBytes()}), so close it promptly.
  *
  * <p><b>Lifecycle.</b> Closing the snapshot or the store releases its resources. A snapshot that exceeds its memory
  * limit is invalidated, without affecting anything else. One that is garbage-collected without being closed is

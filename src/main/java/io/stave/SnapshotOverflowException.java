@@ -26,7 +26,7 @@ public final class SnapshotOverflowException extends StaveException {
                 "The snapshot of version " + version + " is no longer valid: " + overwritten
                         + " keys were overwritten since it was opened, and tracking more would exceed its limit of "
                         + limit + " bytes. Writers are unaffected. Open a new snapshot, and close it sooner or raise"
-                        + " Options.snapshotBytes.",
+                        + " Options.snapshotBytes. If it belongs to a transaction, that writes nothing.",
                 null);
         this.version = version;
         this.overwritten = overwritten;

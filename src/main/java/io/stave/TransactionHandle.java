@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
  * once. Values are not kept on the heap.
  *
  * <p><b>Conflicts.</b> {@link #commit()} throws {@link TransactionConflictException} as the {@link Isolation} says. A
- * transaction that begins after that sees the conflicting write. If the handle is serializable, a key that it has read
- * and that has expired by the commit counts as changed. An absent key that is created and deleted again does not.
+ * transaction that begins after that sees the conflicting write. A key that has expired by the commit counts as
+ * changed. An absent key that is created and deleted again does not.
  *
  * <p><b>Cost.</b> An open handle blocks no other call. Like a snapshot, it holds memory for each key that is
  * overwritten meanwhile, and keeps merges from freeing disk space. Beyond {@link Options#snapshotBytes()}, its methods
  * throw {@link SnapshotOverflowException}, and it writes nothing. If other writes have happened since it began, the
- * commit of a serializable handle scans the keys of the ranges that it has read again. A handle that is
- * garbage-collected while open is rolled back, and a warning says where it began.
+ * commit of a serializable handle scans the keys of the ranges that it has read again, at the cost of a scan of an old
+ * snapshot. A handle that is garbage-collected while open is rolled back, and a warning says where it began.
  *
  * <p><b>Threads.</b> One thread at a time may use a handle, its ranges and its cursors. Pass them on as any other
  * object, for example through an executor or under a lock. Any thread may roll it back at any time. A thread can hold
@@ -69,7 +69,7 @@ public final class TransactionHandle extends Transaction implements AutoCloseabl
 
     /**
      * Applies the writes atomically, and ends the transaction, even if it throws. It first waits for the functions that
-     * are being retried and have read a key that it writes.
+     * are being retried and have read a key that it writes, but for at most about six seconds if one of them blocks.
      *
      * @param durability what the writes must survive once this returns
      * @return the version of the last write, or {@link Stave#NO_VERSION} if there was none. Each key that is written

@@ -16,6 +16,7 @@ import io.stave.engine.support.GateDirectory.Gate;
 import io.stave.engine.support.QuietLog;
 import io.stave.engine.support.TestClock;
 import io.stave.engine.transaction.Turns;
+import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -239,7 +240,7 @@ class TransactionHandleTest {
     }
 
     @Test
-    void keyThatExpiresStaysVisibleAndConflictsOnlyIfASerializableHandleHasReadIt() {
+    void keyThatExpiresStaysVisibleButCountsAsChanged() {
         table.put(15, 1, BRIEF);
         try (TransactionHandle point = store.begin();
                 TransactionHandle range = store.begin();
@@ -250,9 +251,8 @@ class TransactionHandleTest {
             assertConflict(point);
             assertConflict(range);
             snapshot.on(table).put(15, snapshot.on(table).get(15) + 1);
-            assertCommits(snapshot);
+            assertConflict(snapshot);
         }
-        assertEquals(2, table.get(15));
     }
 
     @Test
@@ -392,6 +392,41 @@ class TransactionHandleTest {
                 assertNull(tx.get(ByteBuffer.wrap(key).putInt(i).array()));
             }
             assertCommits(tx);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void endedHandleKeepsNoWrites(boolean commits) {
+        TransactionHandle tx = store.begin();
+        WriteOptions ofTheWrite = WriteOptions.defaults().timeToLive(Duration.ofDays(1));
+        WeakReference<WriteOptions> buffered = new WeakReference<>(ofTheWrite);
+        tx.on(table).put(99, 1, ofTheWrite);
+        ofTheWrite = null;
+        if (commits) {
+            tx.commit();
+        }
+        tx.close();
+        Background.await(() -> {
+            System.gc();
+            return buffered.get() == null;
+        });
+        assertFalse(tx.isOpen());
+    }
+
+    @Test
+    void rollbackOnAnotherThreadFailsARunningReadAsAnEndedTransaction() throws Exception {
+        for (int i = 0; i < 50; i++) {
+            TransactionHandle tx = store.begin();
+            AtomicInteger reads = new AtomicInteger();
+            Background<Boolean> user = Background.start(() -> {
+                while (tx.on(table).get(10) == 0) {
+                    reads.incrementAndGet();
+                }
+            });
+            Background.await(() -> reads.get() > 0);
+            tx.rollback();
+            assertThrows(IllegalStateException.class, user::join);
         }
     }
 

@@ -8,6 +8,7 @@ import io.stave.Codec;
 import io.stave.Durability;
 import io.stave.Options;
 import io.stave.Stave;
+import io.stave.TransactionHandle;
 import io.stave.engine.support.Background;
 import java.nio.file.Path;
 import java.util.List;
@@ -38,6 +39,13 @@ class StackOverflowTest {
                         store -> store.runInTransaction(tx -> {
                             tx.put(KEY, Codec.LONG.encode(tx.prefix(KEY).count()));
                         })),
+                Named.of("handle", store -> {
+                    try (TransactionHandle tx = store.begin()) {
+                        tx.put(KEY, tx.get(new byte[] {3}));
+                        tx.commit();
+                    }
+                }),
+                Named.of("get", store -> store.get(new byte[] {3})),
                 Named.of("snapshot", store -> store.snapshot().close()),
                 Named.of("count", store -> store.range(null, null).count()));
     }
@@ -54,6 +62,7 @@ class StackOverflowTest {
                     .join();
             Background.start(() -> call.accept(store)).join();
         }
+        assertEquals(0, store.stats().transactions().open());
         assertEquals(List.of(), store.health().problems());
         Background.start(store::close).join();
         try (Stave reopened = Stave.open(path)) {

@@ -16,10 +16,16 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
  */
 public final class FingerprintTable {
 
-    /** The most that an entry takes in a table with more than a few pages. */
+    /** The most that an entry takes in a table with more than a few pages, unless that grows quickly. */
     public static final int MAX_ENTRY_BYTES = 35;
 
     static final int MAX_BUCKET_BYTES = 256 << 10;
+
+    /** A table with a single bucket of up to this size stays on the heap, where it costs least to create. */
+    private static final int MAX_HEAP_BYTES = 16 << 10;
+
+    /** One that grows quickly does so up to this size, since fresh off-heap pages take microseconds each. */
+    private static final int MAX_QUICK_HEAP_BYTES = 512 << 10;
 
     /** The result of a lookup. */
     public static final class Found {
@@ -36,14 +42,18 @@ public final class FingerprintTable {
 
     private final TableMemory memory;
     private final Filter filter;
+    private final long quickBytes;
 
     /** Indexed by the leading bits of a fingerprint. A bucket occupies all positions that begin with its prefix. */
     private volatile AtomicReferenceArray<TableBucket> directory = new AtomicReferenceArray<>(1);
 
     private volatile long bytes;
     private long count;
+    private boolean usedMemory;
 
-    public FingerprintTable(TableMemory memory, Filter filter) {
+    /** Up to {@code quickBytes}, the table grows by half and not by an eighth, which takes a third as many copies. */
+    public FingerprintTable(TableMemory memory, Filter filter, long quickBytes) {
+        this.quickBytes = quickBytes;
         this.memory = memory;
         this.filter = filter;
         TableBucket first = TableBucket.empty();
@@ -104,18 +114,20 @@ public final class FingerprintTable {
     private void rebuild(TableBucket old, long high) {
         BitSet kept = old.select(filter);
         int total = kept.cardinality();
+        boolean quick = bytes < quickBytes;
+        int heapBytes = quick && bytes < MAX_QUICK_HEAP_BYTES ? MAX_BUCKET_BYTES : old.depth == 0 ? MAX_HEAP_BYTES : 0;
         int middle = (long) total * MAX_ENTRY_BYTES > MAX_BUCKET_BYTES ? old.upperHalf() : 0;
         int lower = kept.get(0, middle).cardinality();
         if (middle == 0 || Math.min(lower, total - lower) < total / 4) {
-            replace(high, old.copy(kept, old.depth, memory));
+            replace(high, old.copy(kept, old.depth, quick, heapBytes, memory));
         } else {
             deepen(old.depth + 1);
             BitSet lowerSlots = kept.get(0, middle);
             kept.clear(0, middle);
-            TableBucket first = old.copy(lowerSlots, old.depth + 1, memory);
+            TableBucket first = old.copy(lowerSlots, old.depth + 1, quick, heapBytes, memory);
             TableBucket second;
             try {
-                second = old.copy(kept, old.depth + 1, memory);
+                second = old.copy(kept, old.depth + 1, quick, heapBytes, memory);
             } catch (RuntimeException | OutOfMemoryError e) {
                 first.retire(memory);
                 throw e;
@@ -145,6 +157,7 @@ public final class FingerprintTable {
         for (int i = first; i < first + positions; i++) {
             directory.set(i, bucket);
         }
+        usedMemory |= !bucket.onHeap;
         account(bucket.bytes(), bucket.count());
     }
 
@@ -161,6 +174,11 @@ public final class FingerprintTable {
     /** The memory in use. Thread-safe. */
     public long bytes() {
         return bytes;
+    }
+
+    /** Whether the table has always been so small that it need not be closed. */
+    public boolean isOnHeap() {
+        return !usedMemory;
     }
 
     /** Retires the memory. Must be called only once. */

@@ -5,6 +5,7 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.BitSet;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The entries of a {@link FingerprintTable} whose fingerprints share their first {@link #depth} bits.
@@ -26,9 +27,6 @@ final class TableBucket {
     private static final int VALUE = 20;
     private static final int SLOT = 28;
 
-    /** A table with a single bucket of up to this size stays on the heap, where it costs least to create. */
-    private static final int MAX_HEAP_BYTES = 16 << 10;
-
     private static final int MIN_ROOM = 8;
     private static final int MAX_TAIL = 48;
 
@@ -45,11 +43,11 @@ final class TableBucket {
 
     private final int slots;
     private final ByteBuffer buffer;
-    private final boolean onHeap;
+    final boolean onHeap;
     private int count;
 
     /** Odd during a change. */
-    private volatile int stamp;
+    private final AtomicInteger stamp = new AtomicInteger();
 
     private TableBucket(int depth, int homes, ByteBuffer buffer, boolean onHeap) {
         this.depth = depth;
@@ -67,7 +65,7 @@ final class TableBucket {
     @SuppressWarnings("ThreadPriorityCheck") // lets a descheduled writer finish
     boolean find(long high, int low, long minTag, FingerprintTable.Found out) {
         for (int tries = 1; ; tries++) {
-            int before = stamp;
+            int before = stamp.get();
             int slot = search(high, low, minTag);
             boolean found = has(slot, high, low);
             if (found) {
@@ -75,7 +73,7 @@ final class TableBucket {
                 out.value = word(slot, VALUE);
             }
             VarHandle.acquireFence(); // orders the reads above before the check
-            if ((before & 1) == 0 && stamp == before) {
+            if ((before & 1) == 0 && stamp.get() == before) {
                 return found;
             }
             if (tries % READS_BEFORE_YIELD == 0) {
@@ -155,9 +153,8 @@ final class TableBucket {
         return true;
     }
 
-    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes at a time
     private void flipStamp() {
-        stamp++;
+        stamp.lazySet(stamp.get() + 1);
         VarHandle.storeStoreFence(); // the stamp must be odd before any slot changes
     }
 
@@ -186,25 +183,30 @@ final class TableBucket {
         return slot;
     }
 
-    /** Returns a bucket with the entries of these slots, and room for an eighth more, or for more if they are few. */
-    TableBucket copy(BitSet kept, int newDepth, TableMemory memory) {
+    /**
+     * Returns a bucket with the entries of these slots, and room for more.
+     *
+     * @param quick whether to grow by half instead of an eighth
+     * @param heapBytes the size up to which it is on the heap
+     */
+    TableBucket copy(BitSet kept, int newDepth, boolean quick, int heapBytes, TableMemory memory) {
         int entries = kept.cardinality();
-        int room = entries + Math.max(entries / 8, MIN_ROOM + Math.min(entries, 128));
+        int room = entries + Math.max(entries / (quick ? 2 : 8), MIN_ROOM + Math.min(entries, 128));
         int tail = Math.min(MAX_TAIL, room);
         int newHomes = room + room / 15;
-        TableBucket copy = allocate(newDepth, newHomes, tail, memory);
+        TableBucket copy = allocate(newDepth, newHomes, tail, heapBytes, memory);
         int reach = copyTo(copy, kept);
         if (reach + tail / 2 > copy.slots) {
             copy.retire(memory);
-            copy = allocate(newDepth, copy.homes, reach + tail - copy.homes, memory);
+            copy = allocate(newDepth, copy.homes, reach + tail - copy.homes, heapBytes, memory);
             copyTo(copy, kept);
         }
         return copy;
     }
 
-    private static TableBucket allocate(int depth, int homes, int tail, TableMemory memory) {
+    private static TableBucket allocate(int depth, int homes, int tail, int heapBytes, TableMemory memory) {
         int bytes = Math.multiplyExact(homes + tail, SLOT);
-        if (depth == 0 && bytes <= MAX_HEAP_BYTES) {
+        if (bytes <= heapBytes) {
             return new TableBucket(depth, homes, ByteBuffer.allocate(bytes), true);
         }
         int pages = (bytes + TableSizing.PAGE - 1) / TableSizing.PAGE;

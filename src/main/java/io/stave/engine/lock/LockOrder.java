@@ -47,6 +47,7 @@ public final class LockOrder {
         return FIRST_VIOLATION.getAndSet(null);
     }
 
+    @SuppressWarnings("EnumOrdinal") // the order of the ranks is their meaning
     static void count(LockRank rank, int change) {
         HELD.get()[rank.ordinal()] += change;
     }

@@ -25,8 +25,12 @@ public final class StackGuard {
      */
     static final int BYTES = 24 << 10;
 
-    /** Not final: if the compiler inlined the method, it could remove the check. */
-    private static @Nullable MethodHandle probe = defineProbe();
+    /** Enough to leave the reader epoch after an overflow. Compiled code does not check for a page or less. */
+    private static final int READ_BYTES = 8 << 10;
+
+    // Not final: if the compiler inlined the methods, it could remove the checks.
+    private static @Nullable MethodHandle probe = defineProbe(BYTES);
+    private static @Nullable MethodHandle readProbe = defineProbe(READ_BYTES);
 
     private static final int[] ARGUMENT = {};
 
@@ -34,9 +38,18 @@ public final class StackGuard {
 
     /** Throws {@link StackOverflowError} unless the stack has room for a call of the engine. */
     public static void ensureRoom() {
+        call(probe);
+    }
+
+    /** The same for a read that takes no lock. It passes anywhere in a call that {@link #ensureRoom} has admitted. */
+    public static void ensureRoomToRead() {
+        call(readProbe);
+    }
+
+    private static void call(@Nullable MethodHandle method) {
         try {
-            if (probe != null) {
-                int unused = (int) probe.invokeExact(ARGUMENT);
+            if (method != null) {
+                int unused = (int) method.invokeExact(ARGUMENT);
             }
         } catch (Error e) {
             throw e;
@@ -46,9 +59,9 @@ public final class StackGuard {
     }
 
     /** Returns null on a runtime that cannot define classes, which then goes without the check. */
-    private static @Nullable MethodHandle defineProbe() {
+    private static @Nullable MethodHandle defineProbe(int bytes) {
         try {
-            MethodHandles.Lookup lookup = MethodHandles.lookup().defineHiddenClass(classFile(), true);
+            MethodHandles.Lookup lookup = MethodHandles.lookup().defineHiddenClass(classFile(bytes), true);
             return lookup.findStatic(lookup.lookupClass(), "probe", MethodType.methodType(int.class, int[].class));
         } catch (IOException | ReflectiveOperationException | RuntimeException | LinkageError e) {
             return null;
@@ -56,7 +69,7 @@ public final class StackGuard {
     }
 
     /** The class file of {@code static int probe(int[] a) { return a.length; }}. The null check can deoptimize. */
-    private static byte[] classFile() throws IOException {
+    private static byte[] classFile(int frameBytes) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(bytes);
         out.writeInt(0xCAFEBABE);
@@ -70,7 +83,7 @@ public final class StackGuard {
         write(out, 0x30, 6, 7, 0, 0, 1); // a final class, its superclass, no interfaces, no fields, one method
         write(out, 0x08, 3, 4, 1); // static, its name and descriptor, one attribute
         write(out, 5, 0, 15); // "Code", of 15 bytes
-        write(out, 1, BYTES / Long.BYTES, 0, 3); // max_stack, max_locals, three instructions
+        write(out, 1, frameBytes / Long.BYTES, 0, 3); // max_stack, max_locals, three instructions
         out.write(new byte[] {0x2A, (byte) 0xBE, (byte) 0xAC}); // aload_0, arraylength, ireturn
         write(out, 0, 0, 0); // no exception handlers, and no further attributes of the code or the class
         return bytes.toByteArray();

@@ -2,6 +2,7 @@ package io.stave.engine.segments;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.StackGuard;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,6 +63,7 @@ public final class ReaderEpoch {
 
     /** Starts a read. The result must be passed to {@link #exit}. */
     public int enter() {
+        StackGuard.ensureRoomToRead(); // a reader that could not leave would keep everything from being freed
         assert track(1);
         int stripe = (int) Thread.currentThread().getId() & (stripes - 1);
         for (; ; ) {

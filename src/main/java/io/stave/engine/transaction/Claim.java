@@ -38,8 +38,8 @@ final class Claim {
     /** When the current attempt began. Valid while the holder is running. */
     volatile long runningSince;
 
-    /** The footprint under which {@link Claims} has indexed it. Guarded by the lock of that class. */
-    Footprint indexed = Footprint.NONE;
+    /** The footprint under which {@link Claims} has indexed it. Written under the lock of that class. */
+    volatile Footprint indexed = Footprint.NONE;
 
     private final AtomicReference<State> state = new AtomicReference<>(State.HELD);
     private final Queue<Thread> waiters = new ConcurrentLinkedQueue<>();
@@ -68,7 +68,7 @@ final class Claim {
         return state() == State.HELD;
     }
 
-    /** Has the calling thread unparked when the claim ends. */
+    /** Has {@link #wakeWaiters} unpark the calling thread. */
     void addWaiter() {
         if (isHeld()) {
             waiters.add(Thread.currentThread());
@@ -77,10 +77,12 @@ final class Claim {
 
     /** Returns false if it had already ended. */
     boolean end(State why) {
-        boolean held = state.compareAndSet(State.HELD, why);
+        return state.compareAndSet(State.HELD, why);
+    }
+
+    void wakeWaiters() {
         for (Thread waiter = waiters.poll(); waiter != null; waiter = waiters.poll()) {
             LockSupport.unpark(waiter);
         }
-        return held;
     }
 }

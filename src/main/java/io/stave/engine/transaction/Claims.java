@@ -5,6 +5,7 @@ import io.stave.engine.lock.Mutex;
 import io.stave.engine.write.IntervalTree;
 import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
@@ -13,13 +14,15 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The claims in a {@link TurnQueue}, by age and by the ranges that they read and write. Unrelated claims add a
- * logarithmic cost to a search. Thread-safe; whole footprints are compared outside the lock.
+ * The claims in a {@link TurnQueue}, by age. Once there are many, they are also indexed by the ranges that they read
+ * and write, so that unrelated claims add a logarithmic cost to a search. A search may miss a claim that is just being
+ * added. Thread-safe; whole footprints are compared outside the lock.
  */
 final class Claims {
 
@@ -28,6 +31,9 @@ final class Claims {
      * nearly always asleep behind them, and are protected once they move up.
      */
     private static final int PROTECTED_PER_RANGE = 8;
+
+    /** Up to this many, searching them all costs less than the index does. */
+    private static final int MAX_UNINDEXED = 80;
 
     /** The claims on one range, which on a hot key are thousands. */
     private static final class Holders extends IntervalTree.Node {
@@ -76,7 +82,11 @@ final class Claims {
     }
 
     private final NavigableSet<Claim> all = new ConcurrentSkipListSet<>(Claim.BY_AGE);
+    private final AtomicInteger count = new AtomicInteger();
     private final Mutex lock = new Mutex();
+
+    /** Set under the lock when there are too many claims, and cleared when there are none. */
+    private volatile boolean indexing;
 
     @GuardedBy("lock")
     private final Index readers = new Index();
@@ -86,28 +96,47 @@ final class Claims {
 
     /** Adds a claim, or indexes it by its new footprint. */
     void put(Claim claim) {
-        Footprint footprint = claim.footprint;
+        if (all.add(claim)) {
+            count.incrementAndGet();
+        }
+        if (!claim.isHeld()) { // another thread has revoked it
+            remove(claim);
+        } else if (indexing || count.get() > MAX_UNINDEXED) {
+            index(claim);
+        }
+    }
+
+    private void index(Claim changed) {
         lock.lock();
         try {
-            if (claim.isHeld()) {
-                unindex(claim);
-                claim.indexed = footprint;
-                all.add(claim);
-                readers.add(claim, footprint.readOutline());
-                writers.add(claim, footprint.writeOutline());
+            Collection<Claim> missing = indexing ? List.of(changed) : all;
+            indexing = true;
+            for (Claim claim : missing) {
+                if (claim.isHeld()) {
+                    unindex(claim);
+                    claim.indexed = claim.footprint;
+                    readers.add(claim, claim.indexed.readOutline());
+                    writers.add(claim, claim.indexed.writeOutline());
+                }
             }
         } finally {
             lock.unlock();
         }
     }
 
+    /** Removes a claim that has ended. */
     void remove(Claim claim) {
-        lock.lock();
-        try {
-            all.remove(claim);
-            unindex(claim);
-        } finally {
-            lock.unlock();
+        if (all.remove(claim)) {
+            count.decrementAndGet();
+        }
+        if (indexing || !claim.indexed.equals(Footprint.NONE)) {
+            lock.lock();
+            try {
+                unindex(claim);
+                indexing = indexing && !all.isEmpty();
+            } finally {
+                lock.unlock();
+            }
         }
     }
 
@@ -126,9 +155,16 @@ final class Claims {
     @Nullable
     Claim predecessor(Claim own) {
         Claim neighbor = all.lower(own);
-        if (neighbor == null || isInTheWay(neighbor, own)) { // spares the search when all calls want the same keys
-            return neighbor;
+        while (neighbor != null && !isInTheWay(neighbor, own)) {
+            if (indexing) { // only the neighbor was worth a try
+                return indexedPredecessor(own);
+            }
+            neighbor = all.lower(neighbor);
         }
+        return neighbor;
+    }
+
+    private @Nullable Claim indexedPredecessor(Claim own) {
         Claim youngest = null;
         for (Holders holders : overlapping(own.footprint.writeOutline(), own.footprint.readOutline())) {
             Claim other = holders.claims.lower(own);
@@ -157,10 +193,19 @@ final class Claims {
                 && (evenIfAsleep || other.running || other.requeued)
                 && other.isOn(store)
                 && other.footprint.readsAny(keys);
-        Iterator<Claim> oldest = all.iterator();
-        if (oldest.hasNext() && invalidated.test(oldest.next())) { // as in predecessor
-            return true;
+        boolean indexed = indexing;
+        for (Claim other : all) {
+            if (invalidated.test(other)) {
+                return true;
+            }
+            if (indexed) { // only the oldest was worth a try
+                return isAnyIndexed(keys, invalidated);
+            }
         }
+        return false;
+    }
+
+    private boolean isAnyIndexed(Set<ByteBuffer> keys, Predicate<Claim> invalidated) {
         for (Holders holders : overlapping(Footprint.outline(keys), List.of())) {
             Iterator<Claim> oldestFirst = holders.claims.iterator();
             for (int i = 0; i < PROTECTED_PER_RANGE && oldestFirst.hasNext(); i++) {

@@ -65,6 +65,8 @@ public final class OpenTransaction {
             }
             counters.commits.increment();
             return backend.committedVersion();
+        } finally {
+            discard();
         }
     }
 
@@ -104,7 +106,14 @@ public final class OpenTransaction {
         }
         if (open.compareAndSet(true, false)) {
             attempt.end();
-            backend.closeSnapshot();
+            backend.closeSnapshot(); // first, so that a read in progress fails and does not miss an own write
+            discard();
         }
+    }
+
+    /** Frameworks keep transactions that have ended. */
+    private void discard() {
+        attempt.discard();
+        backend.reads().discard();
     }
 }

@@ -3,16 +3,13 @@ package io.stave.engine.transaction;
 import io.stave.Isolation;
 import io.stave.Range;
 import io.stave.WriteOptions;
-import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.query.range.StoreRange;
 import io.stave.engine.query.snapshot.SnapshotHandle;
 import io.stave.engine.read.VersionedValue;
 import io.stave.engine.write.ReadSet;
 import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -80,9 +77,8 @@ final class SnapshotBackend extends EngineBackend {
     @Override
     public boolean commit(Map<ByteBuffer, BufferedWrite> writes, WriteOptions options, Runnable onAdmission) {
         if (!serializable) {
-            return commitIfNotOverwritten(writes, options, onAdmission);
-        }
-        if (reads().hasRanges() && !watchRanges()) {
+            writes.keySet().forEach(key -> reads().require(key.array(), snapshot.versioned(key.array(), false)));
+        } else if (reads().hasRanges() && !watchRanges()) {
             return false;
         }
         closeSnapshot(); // or the commit would add undo entries for it
@@ -116,40 +112,15 @@ final class SnapshotBackend extends EngineBackend {
         }
     }
 
-    /** An expiry is not a write, so a key that has expired since the snapshot is required to be absent instead. */
-    private boolean commitIfNotOverwritten(
-            Map<ByteBuffer, BufferedWrite> writes, WriteOptions options, Runnable onAdmission) {
-        List<VersionedValue> before = new ArrayList<>(writes.size());
-        writes.keySet().forEach(key -> before.add(snapshot.versioned(key.array(), false)));
-        closeSnapshot();
-        while (true) {
-            long now = clock().now();
-            long nextExpiry = Long.MAX_VALUE;
-            reads().clearConditions();
-            Iterator<ByteBuffer> keys = writes.keySet().iterator();
-            for (VersionedValue value : before) {
-                long expiry = value.expiry() == RecordFormat.NO_EXPIRY ? Long.MAX_VALUE : value.expiry();
-                reads().require(keys.next().array(), expiry <= now ? VersionedValue.ABSENT : value);
-                nextExpiry = expiry <= now ? nextExpiry : Math.min(nextExpiry, expiry);
-            }
-            if (super.commit(writes, options, onAdmission)) {
-                return true;
-            }
-            if (clock().now() < nextExpiry) {
-                return false;
-            }
-        }
-    }
-
     String describeConflict() {
         return serializable
                 ? "a key or range that it read has changed since it began, through a write or because a key expired."
-                : "a key that it writes has been written since it began.";
+                : "a key that it writes has been written or has expired since it began.";
     }
 
     /** Thread-safe and idempotent. */
     void closeSnapshot() {
-        snapshot.close();
+        snapshot.release();
     }
 
     @Override

@@ -37,8 +37,8 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
     /** The thread that runs the function, or null for a handle. */
     private final @Nullable Thread owner;
 
-    private final Map<ByteBuffer, VersionedValue> reads = new HashMap<>();
-    private final WriteBuffer writes = new WriteBuffer();
+    private Map<ByteBuffer, VersionedValue> reads = new HashMap<>();
+    private WriteBuffer writes = new WriteBuffer();
 
     /** The open cursors of a function. Those of a handle may be in use while another thread rolls it back. */
     private final Set<TransactionCursor<?>> cursors = new HashSet<>();
@@ -115,7 +115,7 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
         }
         if (options.durability() != null) {
             throw new IllegalArgumentException("durability applies to the whole transaction: pass "
-                    + options.durability() + " to Stave.transaction instead");
+                    + options.durability() + (owner == null ? " to commit instead" : " to Stave.transaction instead"));
         }
         BufferedWrite write =
                 value == null ? BufferedWrite.DELETE : new BufferedWrite(value.clone(), expiry(key, options));
@@ -177,6 +177,12 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
         } finally {
             end();
         }
+    }
+
+    /** Frees the buffers of an ended attempt. It replaces them, because another thread may still be using them. */
+    void discard() {
+        reads = new HashMap<>();
+        writes = new WriteBuffer();
     }
 
     /** Rejects all further reads and writes. */

@@ -50,10 +50,8 @@ public final class TurnQueue {
      */
     static final int CONFLICTS_UNTIL_WHOLE_RANGES = 4;
 
-    // Each sleeper in the queue makes the next call sleep too, which costs more than a short function does. So a call
-    // retries without a ticket at first, and a waiter spins at the start of the holder's attempt.
+    /** A call retries without a ticket for this long, since each sleeper in the queue makes the next call sleep too. */
     static final long UNQUEUED_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
-    static final long SPIN_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
     /** An attempt that takes this long is too expensive to repeat that often, and claims whole ranges at once. */
     static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -93,11 +91,13 @@ public final class TurnQueue {
 
     /** Returns false if the claim had already ended. */
     private boolean end(Claim claim, Claim.State state) {
+        boolean held = claim.end(state);
         try {
-            return claim.end(state);
-        } finally {
             claims.remove(claim);
+        } finally {
+            claim.wakeWaiters(); // last, because a woken thread may take this one's processor
         }
+        return held;
     }
 
     /** One call's place in the queue, across all its attempts. Used only by the thread of that call. */
@@ -204,9 +204,6 @@ public final class TurnQueue {
         /** Returns false if the claim, or one ahead of it, was revoked. Uninterruptible (I13). */
         private boolean awaitEnd(Claim other) {
             long start = clock.nanos();
-            while (other.isHeld() && other.running && clock.nanos() - other.runningSince < SPIN_NANOS) {
-                Thread.onSpinWait();
-            }
             other.addWaiter();
             boolean interrupted = false;
             for (long held = 0; other.isHeld(); ) {

@@ -35,8 +35,8 @@ public final class ReadSet implements AutoCloseable {
     private final WriteQueue queue;
     private final ReadPath reads;
     private final ExpiryClock clock;
-    private final List<Write> conditions = new ArrayList<>();
-    private final List<RangeWatch> watches = new ArrayList<>();
+    private List<Write> conditions = new ArrayList<>();
+    private List<RangeWatch> watches = new ArrayList<>();
 
     /** The estimated memory of the watches. They add their last keys themselves. */
     long watchBytes;
@@ -72,10 +72,6 @@ public final class ReadSet implements AutoCloseable {
     public void require(byte[] key, VersionedValue read) {
         KeyBytes bytes = KeyBytes.of(key);
         conditions.add(Write.unchanged(bytes, reads.fingerprint(bytes), read));
-    }
-
-    public void clearConditions() {
-        conditions.clear();
     }
 
     /** Reads a key that a condition or a watch already covers. */
@@ -210,6 +206,12 @@ public final class ReadSet implements AutoCloseable {
     @Nullable
     WriteGroup dependsOn(GroupQueue groups) {
         return hasReadPending() ? groups.holding(newestPending) : null;
+    }
+
+    /** Frees the memory of a set that is not watching. It replaces the lists, which another thread may still use. */
+    public void discard() {
+        conditions = new ArrayList<>();
+        watches = new ArrayList<>();
     }
 
     /** Stops watching. */

@@ -49,7 +49,7 @@ class FingerprintTableTest {
     private final Counted memory = new Counted();
     private final FingerprintTable.Found found = new FingerprintTable.Found();
     private long minKeptValue = Long.MIN_VALUE;
-    private final FingerprintTable table = new FingerprintTable(memory, (tag, value) -> value >= minKeptValue);
+    private final FingerprintTable table = new FingerprintTable(memory, (tag, value) -> value >= minKeptValue, 0);
 
     @AfterEach
     void closeFreesEverything() {

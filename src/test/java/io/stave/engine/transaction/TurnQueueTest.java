@@ -3,7 +3,6 @@ package io.stave.engine.transaction;
 import static io.stave.engine.transaction.TurnQueue.RETRY_NANOS;
 import static io.stave.engine.transaction.TurnQueue.SLEEP_NANOS;
 import static io.stave.engine.transaction.TurnQueue.SLOW_NANOS;
-import static io.stave.engine.transaction.TurnQueue.SPIN_NANOS;
 import static io.stave.engine.transaction.TurnQueue.TURN_NANOS;
 import static io.stave.engine.transaction.TurnQueue.UNQUEUED_NANOS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -39,14 +38,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests who waits for whom, and for how long. Time passes only when a test advances it. */
 class TurnQueueTest {
 
-    /** Each reading takes a microsecond, so that a spin ends. A sleep lasts until the test ends it, or an unpark. */
+    /** A sleep lasts until the test ends it, or an unpark. */
     private static final class Clock implements NanoClock {
         final AtomicLong now = new AtomicLong();
         final Map<Thread, Long> sleepingSince = new ConcurrentHashMap<>();
 
         @Override
         public long nanos() {
-            return now.addAndGet(1000);
+            return now.get();
         }
 
         @Override
@@ -118,10 +117,19 @@ class TurnQueueTest {
         return queue.newTurn(store, null).mustWait(attempt(-1, written));
     }
 
-    @Test
-    void onlyWritesOfWhatAHolderHasReadWait() {
+    /** Many of them turn the index on. */
+    private void addUnrelatedClaims(int count) {
+        for (int i = 0; i < count; i++) {
+            holding(attempt(-10 - i, -10 - i));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 200})
+    void onlyWritesOfWhatAHolderHasReadWait(int unrelatedClaims) {
         try (Turn unrelated = holding(attempt(7, 7));
                 Turn holder = holding(attempt(1, 2))) {
+            addUnrelatedClaims(unrelatedClaims);
             assertTrue(mustWait(1));
             assertFalse(mustWait(9));
             assertFalse(mustWait(2));
@@ -130,8 +138,10 @@ class TurnQueueTest {
         assertFalse(mustWait(1));
     }
 
-    @Test
-    void sleepingHolderMayBeOvertaken() throws Exception {
+    @ParameterizedTest
+    @ValueSource(ints = {0, 200})
+    void sleepingHolderMayBeOvertaken(int unrelatedClaims) throws Exception {
+        addUnrelatedClaims(unrelatedClaims);
         Background<Turn> second;
         try (Turn first = holding(attempt(1, 2));
                 Turn unrelated = holding(attempt(7, 7))) {
@@ -168,18 +178,6 @@ class TurnQueueTest {
             clock.now.addAndGet(UNQUEUED_NANOS / 2);
             quick.afterConflict(attempt(1, 1), 2);
             assertTrue(mustWait(1));
-        }
-    }
-
-    @Test
-    void waiterSpinsAtTheStartOfTheHoldersAttemptAndThenSleeps() {
-        Turn waiter = queue.newTurn(store, null);
-        try (Turn holder = holding(attempt(1, 1))) {
-            long began = clock.now.get();
-            Thread thread = asleep(Background.start(() -> waiter.afterConflict(attempt(1, 1), 1)))
-                    .thread();
-            long spun = clock.sleepingSince.get(thread) - began;
-            assertTrue(spun >= SPIN_NANOS && spun < 2 * SPIN_NANOS, spun + " ns");
         }
     }
 
@@ -281,8 +279,8 @@ class TurnQueueTest {
             large.contains(key(100 * i));
         }
         assertTrue(Footprint.of(large, false).readOutline().size() <= Footprint.MAX_OUTLINE_RANGES);
-        try (Turn unrelated = holding(attempt(-7, -7));
-                Turn holder = holding(large)) {
+        addUnrelatedClaims(200);
+        try (Turn holder = holding(large)) {
             for (int i = 0; i < 20 * Footprint.MAX_OUTLINE_RANGES; i++) {
                 assertTrue(mustWait(100 * i));
                 assertFalse(mustWait(100 * i + 1));

@@ -30,7 +30,7 @@ final class ExpiringKeys {
     private int lastId;
 
     ExpiringKeys(TableMemory memory) {
-        this.table = new FingerprintTable(memory, FingerprintTable.Filter.ALL);
+        this.table = new FingerprintTable(memory, FingerprintTable.Filter.ALL, 0);
     }
 
     /** Starts an empty space at this time, in epoch milliseconds. */

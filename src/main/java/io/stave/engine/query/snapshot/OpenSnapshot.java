@@ -71,7 +71,7 @@ final class OpenSnapshot implements PinnedFiles.Holder {
      * Creates the exception that explains why the snapshot ended; null while it is open. Written under the publication
      * lock.
      */
-    private volatile @Nullable Supplier<StaveException> ended;
+    private volatile @Nullable Supplier<RuntimeException> ended;
 
     private final Mutex mutex = new Mutex();
 
@@ -124,7 +124,7 @@ final class OpenSnapshot implements PinnedFiles.Holder {
 
     /** Throws if the snapshot has ended. */
     void ensureOpen() {
-        Supplier<StaveException> why = ended;
+        Supplier<RuntimeException> why = ended;
         if (why != null) {
             throw why.get();
         }
@@ -275,12 +275,12 @@ final class OpenSnapshot implements PinnedFiles.Holder {
     // ---- closing
 
     /** Ends the snapshot and frees its resources. Returns false if it had already ended. Thread-safe. */
-    boolean end(Supplier<StaveException> why) {
+    boolean end(Supplier<RuntimeException> why) {
         return snapshots.end(this, why);
     }
 
     /** Makes all further calls fail. Returns false if they already do. Called under the publication lock. */
-    boolean markEnded(Supplier<StaveException> why) {
+    boolean markEnded(Supplier<RuntimeException> why) {
         if (ended != null) {
             return false;
         }

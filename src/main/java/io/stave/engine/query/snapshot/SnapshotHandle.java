@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,7 +64,10 @@ public final class SnapshotHandle implements Snapshot {
 
         @Override
         public void run() {
-            if (!snapshot.end(SnapshotClosedException::new) || closed) {
+            Supplier<RuntimeException> why = snapshot.ofTransaction()
+                    ? () -> new IllegalStateException("the transaction has ended: another thread has rolled it back")
+                    : SnapshotClosedException::new;
+            if (!snapshot.end(why) || closed) {
                 return;
             }
             long version = snapshot.point().sequence();
@@ -104,6 +108,14 @@ public final class SnapshotHandle implements Snapshot {
 
     public StoreRange range(Bounds bounds) {
         return new StoreRange(this::ordered, bounds);
+    }
+
+    /** Like {@link #close}, for a caller that has checked the stack. */
+    public void release() {
+        if (!watch.closed) {
+            watch.closed = true;
+            cleanable.clean();
+        }
     }
 
     // ---- for users
@@ -207,8 +219,7 @@ public final class SnapshotHandle implements Snapshot {
     public void close() {
         if (!watch.closed) {
             StackGuard.ensureRoom();
-            watch.closed = true;
-            cleanable.clean();
+            release();
         }
     }
 

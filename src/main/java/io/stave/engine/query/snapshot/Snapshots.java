@@ -3,7 +3,6 @@ package io.stave.engine.query.snapshot;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.CorruptionException;
 import io.stave.Stats;
-import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.StoreLog;
@@ -50,7 +49,7 @@ public final class Snapshots {
     private final UndoRecorder recorder;
     private final OpenTraces traces = new OpenTraces();
 
-    /** Purges the undo log, and frees the snapshots that a writer has ended. */
+    /** Purges and frees the undo log, and frees the snapshots that a writer has ended. */
     private final Worker cleaner;
 
     // Written under the lock, so that statistics need not wait for it.
@@ -161,15 +160,17 @@ public final class Snapshots {
     // ---- ending
 
     /** Ends a snapshot and frees its resources. Returns false if it had already ended. */
-    boolean end(OpenSnapshot snapshot, Supplier<StaveException> why) {
-        FingerprintTable unused;
+    boolean end(OpenSnapshot snapshot, Supplier<RuntimeException> why) {
         boolean purge;
         lock.lock();
         try {
             if (!snapshot.markEnded(why)) {
                 return false;
             }
-            unused = undo.remove(snapshot);
+            FingerprintTable unused = undo.remove(snapshot);
+            if (unused != null && !unused.isOnHeap()) {
+                cleaner.execute(unused::close); // under the lock, so that a close of the store waits for it
+            }
             if (snapshot.ofTransaction()) {
                 transactions.remove(snapshot);
             }
@@ -179,9 +180,9 @@ public final class Snapshots {
             lock.unlock();
         }
         if (lock.isHeldByCurrentThread()) { // a writer has ended it, and must not close files under the lock
-            cleaner.execute(() -> free(snapshot, unused));
+            cleaner.execute(() -> free(snapshot));
         } else {
-            free(snapshot, unused);
+            free(snapshot);
         }
         if (purge) {
             cleaner.wake();
@@ -189,11 +190,8 @@ public final class Snapshots {
         return true;
     }
 
-    private void free(OpenSnapshot snapshot, @Nullable FingerprintTable unused) {
+    private void free(OpenSnapshot snapshot) {
         snapshot.free();
-        if (unused != null) {
-            unused.close();
-        }
         files.release(snapshot);
     }
 

@@ -33,6 +33,9 @@ final class UndoLog {
     /** What a table takes in addition to its entries, in bytes. */
     private static final int TABLE_OVERHEAD = 8 << 10;
 
+    /** Most snapshots are brief, so a small table saves time and not memory. */
+    private static final long MAX_QUICK_BYTES = 2 << 20;
+
     /** Fewer entries are not worth a purge. */
     private static final int MIN_PURGED = 512;
 
@@ -145,7 +148,7 @@ final class UndoLog {
     /** Returns the index of the oldest snapshot that passes a test. The newest does, and all between them. */
     private int oldest(Predicate<SnapshotPoint> test) {
         int from = 0;
-        int to = test.test(snapshot(0).point()) ? 0 : open.size() - 1;
+        int to = open.size() == 1 || test.test(snapshot(0).point()) ? 0 : open.size() - 1;
         while (from < to) {
             int middle = (from + to) >>> 1;
             if (test.test(snapshot(middle).point())) {
@@ -202,7 +205,7 @@ final class UndoLog {
     private boolean insert(long high, int low) {
         FingerprintTable entries = table;
         if (entries == null) {
-            entries = new FingerprintTable(memory, this::isSeen);
+            entries = new FingerprintTable(memory, this::isSeen, Math.min(MAX_QUICK_BYTES, limit / 4));
             table = entries;
             untilCheck = maxEntries;
         } else if (entries.find(high, low, UndoEntry.minTag(added.serial()), examined.words)) {

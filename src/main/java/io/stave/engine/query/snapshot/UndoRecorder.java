@@ -39,6 +39,9 @@ public final class UndoRecorder {
 
     private @Nullable Throwable failure;
 
+    @SuppressWarnings("UnusedVariable")
+    private long prefetched; // keeps the prefetch loads from being optimized away
+
     UndoRecorder(UndoLog log, ReadContext store, ReadPath reads) {
         this.log = log;
         this.keydir = store.keydir();
@@ -65,6 +68,9 @@ public final class UndoRecorder {
         int slot = epoch.enter();
         try {
             for (int i = 0; i < group.count(); i++) {
+                if (i + ReadPath.PREFETCH_BATCH < group.count()) {
+                    prefetched += keydir.prefetch(group.high(i + ReadPath.PREFETCH_BATCH));
+                }
                 if (keydir.find(group.high(i), group.low(i), group.key(i), present)) {
                     complete &= record(group, i);
                 }

@@ -169,6 +169,7 @@ class ManySnapshotsTest {
         }
         assertEquals(allocations, directory.count(FileOp.ALLOCATE, name -> true));
         assertEquals(0, table.in(snapshots.get(0)).get(19_999));
+        snapshots.get(0).close();
     }
 
     @Test
