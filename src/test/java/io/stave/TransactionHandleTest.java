@@ -16,6 +16,7 @@ import io.stave.engine.support.GateDirectory.Gate;
 import io.stave.engine.support.QuietLog;
 import io.stave.engine.support.TestClock;
 import io.stave.engine.transaction.Turns;
+import io.stave.engine.write.WriteQueue;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -200,6 +201,30 @@ class TransactionHandleTest {
         }
         assertEquals(1, retry.join());
         assertTrue(pending.join() > 0);
+    }
+
+    /**
+     * The first task holds the leader until the write and the second task share a group, which that task holds open.
+     */
+    @Test
+    void writeInTheSnapshotIsNoConflictWhileItsGroupIsStillFinishing() throws Exception {
+        WriteQueue queue = ((Engine) store).transactions().queue();
+        CompletableFuture<Boolean> gathered = new CompletableFuture<>();
+        CompletableFuture<Boolean> finish = new CompletableFuture<>();
+        Background.start(() -> queue.atBarrier(gathered::join)).awaitWaiting();
+        store.putAsync(table.space().key(Codec.INTEGER.encode(15)), Codec.INTEGER.encode(1));
+        Background.start(() -> queue.atBarrier(finish::join)).awaitWaiting();
+        gathered.complete(true);
+        Background<Boolean> commit;
+        try {
+            Background.await(() -> table.contains(15));
+            TransactionHandle tx = store.begin();
+            assertEquals(List.of(15), keys(tx, 11, 19));
+            commit = Background.start(() -> assertCommits(tx)).awaitWaiting();
+        } finally {
+            finish.complete(true);
+        }
+        commit.join();
     }
 
     @ParameterizedTest

@@ -3,9 +3,11 @@ package io.stave.engine.transaction;
 import io.stave.Isolation;
 import io.stave.Range;
 import io.stave.WriteOptions;
+import io.stave.engine.log.KeyChange;
 import io.stave.engine.query.range.StoreRange;
 import io.stave.engine.query.snapshot.SnapshotHandle;
 import io.stave.engine.read.VersionedValue;
+import io.stave.engine.write.PendingKeys;
 import io.stave.engine.write.ReadSet;
 import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
@@ -90,11 +92,20 @@ final class SnapshotBackend extends EngineBackend {
         List<Bounds> parts = Footprint.union(Set.of(), reads().parts(false));
         reads().restartRanges(snapshot.time().toEpochMilli());
         for (Bounds part : parts) {
-            if (reads().watchWhole(part).first(part) != null || hasChanged(part)) {
+            if (hasLaterWrite(reads().watchWhole(part), part) || hasChanged(part)) {
                 return false;
             }
         }
         return true;
+    }
+
+    /** A group counts as pending for a moment after it is published, so the snapshot may already have its writes. */
+    private boolean hasLaterWrite(PendingKeys pending, Bounds part) {
+        KeyChange write = pending.first(part);
+        while (write != null && write.sequence() <= snapshot.version()) {
+            write = pending.first(part.after(write.key()));
+        }
+        return write != null;
     }
 
     private boolean hasChanged(Bounds part) {

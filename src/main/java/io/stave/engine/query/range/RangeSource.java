@@ -3,6 +3,7 @@ package io.stave.engine.query.range;
 import io.stave.Entry;
 import io.stave.engine.read.Extent;
 import io.stave.engine.read.ReadAhead;
+import io.stave.engine.read.SegmentReplacedException;
 import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.util.Set;
