@@ -23,7 +23,7 @@ class HandlesCrashIT extends KitFixture {
         assertFalse(strings(store).contains("rolled back"));
     }
 
-    private static CrashTest committing(Durability durability, boolean doneFirst) {
+    private static CrashTest committing(boolean sync, boolean doneFirst) {
         return CrashTest.of((store, done) -> {
                     try (TransactionHandle discarded = store.begin();
                             TransactionHandle tx = store.begin()) {
@@ -33,6 +33,7 @@ class HandlesCrashIT extends KitFixture {
                         if (doneFirst) {
                             done.accept("commit");
                         }
+                        Durability durability = sync ? Durability.SYNC : Durability.OS;
                         CompletableFuture.runAsync(() -> tx.commit(durability)).join();
                         if (!doneFirst) {
                             done.accept("commit");
@@ -45,7 +46,7 @@ class HandlesCrashIT extends KitFixture {
 
     @Test
     void durableCommitOnAnotherThreadPasses() {
-        committing(Durability.SYNC, false)
+        committing(true, false)
                 .only("replay,after write,write 1 fails,batch: last record")
                 .verify(HandlesCrashIT::bothOrNeither);
         assertFinds("batch: last record.* ok|after write.* ok", printed);
@@ -53,13 +54,13 @@ class HandlesCrashIT extends KitFixture {
 
     @Test
     void commitWithoutAnFsyncIsFound() {
-        CrashTest test = committing(Durability.OS, false).only("replay");
+        CrashTest test = committing(false, false).only("replay");
         assertFinds("lost the commit", failure(test, HandlesCrashIT::bothOrNeither));
     }
 
     @Test
     void reportBeforeTheCommitIsFound() {
-        CrashTest test = committing(Durability.SYNC, true).only("replay");
+        CrashTest test = committing(true, true).only("replay");
         assertFinds("lost the commit", failure(test, HandlesCrashIT::bothOrNeither));
     }
 }
