@@ -157,7 +157,7 @@
       <dependency>
         <groupId>redis.clients</groupId>
         <artifactId>jedis</artifactId>
-        <version>8.0.2</version>
+        <version>7.0.0</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
