@@ -21,7 +21,7 @@
     <protobuf.version>3.25.5</protobuf.version>
     <awssdk.version>2.59.7</awssdk.version>
     <grpc.version>1.86.0</grpc.version>
-    <vertx.version>5.2.5</vertx.version>
+    <vertx.version>5.2.3</vertx.version>
     <forkCount>3</forkCount>
   </properties>
 
@@ -32,7 +32,7 @@
       <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>
-        <version>4.2.22.Final</version>
+        <version>4.2.20.Final</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
