@@ -226,6 +226,7 @@ final class ApiDriver {
                 entry(WritableByteChannel.class, () -> Channels.newChannel(OutputStream.nullOutputStream())),
                 entry(Supplier.class, () -> (Supplier<?>) () -> park(CompletableFuture.completedFuture("text"))),
                 entry(WriteOptions.class, WriteOptions::defaults),
+                entry(Isolation.class, () -> Isolation.SERIALIZABLE),
                 entry(Batch.class, () -> new Batch().put(KEY, KEY)),
                 entry(Codec.class, () -> codec),
                 entry(ReadView.class, () -> view),
