@@ -337,9 +337,9 @@ public final class Options {
     }
 
     /**
-     * Limits the off-heap memory that each open {@link Snapshot} may use to track keys that are overwritten, deleted or
-     * expired after it was opened. This takes up to 35 bytes per key from 100,000 keys on, allocated on demand. A
-     * snapshot that exceeds the limit fails with {@link SnapshotOverflowException}; writers are unaffected.
+     * Limits the memory that each open {@link Snapshot} may use to track keys that are overwritten, deleted or expired
+     * after it was opened. This takes about 35 bytes per key, mostly off-heap and allocated on demand. A snapshot that
+     * exceeds the limit fails with {@link SnapshotOverflowException}; writers are unaffected.
      *
      * <p>A higher limit lets a snapshot stay open longer under heavy writes. The default covers about 2.4 million keys.
      *

@@ -29,11 +29,11 @@ import org.jspecify.annotations.Nullable;
  * expirations and merges do not affect it. Its cursors iterate in disk order, not key order, and that order is
  * repeatable.
  *
- * <p><b>Cost.</b> Opening and closing take microseconds, and wait for no fsync. An open snapshot uses off-heap memory,
- * up to {@link Options#snapshotBytes()}, for every key that is subsequently overwritten, deleted or expired: up to 35
- * bytes per key from 100,000 keys on, up to 52 below that, and 8 KiB in total, and briefly another 256 KiB. Unchanged
- * keys cost nothing, and snapshots share these entries, so a write or get costs about the same however many are open. A
- * snapshot also keeps merged segments from being deleted (see {@link #pinnedBytes()}), so close it promptly.
+ * <p><b>Cost.</b> Opening and closing take microseconds, and wait for no fsync. An open snapshot uses memory, up to
+ * {@link Options#snapshotBytes()}, for every key that is subsequently overwritten, deleted or expired: 35 bytes per
+ * key, and up to 2 MiB more. All but the first MiB is off-heap. Unchanged keys cost nothing, and snapshots share these
+ * entries, so a write or get costs about the same however many are open. A snapshot also keeps merged segments from
+ * being deleted (see {@link #pinnedBytes()}), so close it promptly.
  *
  * <p><b>Lifecycle.</b> Closing the snapshot or the store releases its resources. A snapshot that exceeds its memory
  * limit is invalidated, without affecting anything else. One that is garbage-collected without being closed is
@@ -167,8 +167,8 @@ public interface Snapshot extends AutoCloseable, ReadView {
     long pinnedBytes();
 
     /**
-     * {@return the off-heap bytes used to track keys that have changed since this snapshot was opened} It shares them
-     * with other snapshots.
+     * {@return the bytes used to track keys that have changed since this snapshot was opened} It shares them with other
+     * snapshots.
      */
     long undoBytes();
 

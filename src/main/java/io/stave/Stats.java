@@ -300,7 +300,7 @@ public record Stats(
      *
      * @param open the number of open snapshots
      * @param oldestNanos the age of the oldest in nanoseconds, or 0 if none is open
-     * @param undoBytes off-heap bytes used to track keys that have changed since they were opened
+     * @param undoBytes the memory used to track keys that have changed since they were opened
      * @since 0.1
      */
     public record Snapshots(int open, long oldestNanos, long undoBytes) {}

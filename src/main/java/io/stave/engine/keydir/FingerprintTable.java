@@ -51,7 +51,7 @@ public final class FingerprintTable {
     private long count;
     private boolean usedMemory;
 
-    /** Up to {@code quickBytes}, the table grows by half and not by an eighth, which takes a third as many copies. */
+    /** Up to {@code quickBytes}, an entry may take twice as much memory, and costs about half as much time. */
     public FingerprintTable(TableMemory memory, Filter filter, long quickBytes) {
         this.quickBytes = quickBytes;
         this.memory = memory;
@@ -74,6 +74,19 @@ public final class FingerprintTable {
             if (bucket.put(CompactKeydir.nonZero(high), low, tag, value)) {
                 count += bucket.count() - before;
                 return;
+            }
+            rebuild(bucket, high);
+        }
+    }
+
+    /** Adds an entry unless the fingerprint has one from {@code minTag} on, and returns whether it did. */
+    public boolean putIfAbsent(long high, int low, long minTag, long tag, long value) {
+        while (true) {
+            TableBucket bucket = bucket(high);
+            int before = bucket.count();
+            if (bucket.putIfAbsent(CompactKeydir.nonZero(high), low, minTag, tag, value)) {
+                count += bucket.count() - before;
+                return bucket.count() > before;
             }
             rebuild(bucket, high);
         }

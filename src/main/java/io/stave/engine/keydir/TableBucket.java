@@ -41,6 +41,9 @@ final class TableBucket {
     /** The number of home slots. The remaining slots take the entries that are pushed past the last one. */
     private final int homes;
 
+    /** The number of entries at which it is full. */
+    private final int capacity;
+
     private final int slots;
     private final ByteBuffer buffer;
     final boolean onHeap;
@@ -49,7 +52,8 @@ final class TableBucket {
     /** Odd during a change. */
     private final AtomicInteger stamp = new AtomicInteger();
 
-    private TableBucket(int depth, int homes, ByteBuffer buffer, boolean onHeap) {
+    private TableBucket(int depth, int capacity, int homes, ByteBuffer buffer, boolean onHeap) {
+        this.capacity = capacity;
         this.depth = depth;
         this.homes = homes;
         this.slots = buffer.capacity() / SLOT;
@@ -58,7 +62,7 @@ final class TableBucket {
     }
 
     static TableBucket empty() {
-        return new TableBucket(0, MIN_ROOM, ByteBuffer.allocate(2 * MIN_ROOM * SLOT), true);
+        return new TableBucket(0, MIN_ROOM, MIN_ROOM, ByteBuffer.allocate(2 * MIN_ROOM * SLOT), true);
     }
 
     /** See {@link FingerprintTable#find}. */
@@ -119,16 +123,30 @@ final class TableBucket {
     /** Returns false, and changes nothing, if the bucket is full. */
     boolean put(long high, int low, long tag, long value) {
         int slot = search(high, low, tag);
-        int gap = slot;
         if (!has(slot, high, low) || word(slot, TAG) != tag) {
-            while (gap < slots && high(gap) != 0) {
-                gap++;
-            }
-            if (gap == slots || count >= homes - homes / 16) {
-                return false;
-            }
-            count++;
+            return insert(slot, high, low, tag, value);
         }
+        flipStamp();
+        set(slot, high, low, tag, value);
+        flipStamp();
+        return true;
+    }
+
+    /** Like {@link #put}, but changes nothing if the fingerprint has an entry from {@code minTag} on. */
+    boolean putIfAbsent(long high, int low, long minTag, long tag, long value) {
+        int slot = search(high, low, minTag);
+        return has(slot, high, low) || insert(slot, high, low, tag, value);
+    }
+
+    private boolean insert(int slot, long high, int low, long tag, long value) {
+        int gap = slot;
+        while (gap < slots && high(gap) != 0) {
+            gap++;
+        }
+        if (gap == slots || count >= capacity) {
+            return false;
+        }
+        count++;
         flipStamp();
         move(slot, gap, slot + 1);
         set(slot, high, low, tag, value);
@@ -186,31 +204,32 @@ final class TableBucket {
     /**
      * Returns a bucket with the entries of these slots, and room for more.
      *
-     * @param quick whether to grow by half instead of an eighth
+     * @param quick whether to double and keep a quarter free, instead of growing by an eighth and filling up
      * @param heapBytes the size up to which it is on the heap
      */
     TableBucket copy(BitSet kept, int newDepth, boolean quick, int heapBytes, TableMemory memory) {
         int entries = kept.cardinality();
-        int room = entries + Math.max(entries / (quick ? 2 : 8), MIN_ROOM + Math.min(entries, 128));
+        int room = entries + Math.max(quick ? entries : entries / 8, MIN_ROOM + Math.min(entries, 128));
         int tail = Math.min(MAX_TAIL, room);
-        int newHomes = room + room / 15;
-        TableBucket copy = allocate(newDepth, newHomes, tail, heapBytes, memory);
+        int newHomes = room + room / (quick ? 3 : 15);
+        TableBucket copy = allocate(newDepth, room, newHomes, tail, heapBytes, memory);
         int reach = copyTo(copy, kept);
         if (reach + tail / 2 > copy.slots) {
             copy.retire(memory);
-            copy = allocate(newDepth, copy.homes, reach + tail - copy.homes, heapBytes, memory);
+            copy = allocate(newDepth, room, copy.homes, reach + tail - copy.homes, heapBytes, memory);
             copyTo(copy, kept);
         }
         return copy;
     }
 
-    private static TableBucket allocate(int depth, int homes, int tail, int heapBytes, TableMemory memory) {
+    private static TableBucket allocate(
+            int depth, int capacity, int homes, int tail, int heapBytes, TableMemory memory) {
         int bytes = Math.multiplyExact(homes + tail, SLOT);
         if (bytes <= heapBytes) {
-            return new TableBucket(depth, homes, ByteBuffer.allocate(bytes), true);
+            return new TableBucket(depth, capacity, homes, ByteBuffer.allocate(bytes), true);
         }
         int pages = (bytes + TableSizing.PAGE - 1) / TableSizing.PAGE;
-        return new TableBucket(depth, homes, memory.allocate(pages * TableSizing.PAGE), false);
+        return new TableBucket(depth, capacity, homes, memory.allocate(pages * TableSizing.PAGE), false);
     }
 
     /** Copies the entries that fit. Returns the number of slots that all of them need. */

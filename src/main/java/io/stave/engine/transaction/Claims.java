@@ -14,7 +14,6 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -82,7 +81,6 @@ final class Claims {
     }
 
     private final NavigableSet<Claim> all = new ConcurrentSkipListSet<>(Claim.BY_AGE);
-    private final AtomicInteger count = new AtomicInteger();
     private final Mutex lock = new Mutex();
 
     /** Set under the lock when there are too many claims, and cleared when there are none. */
@@ -96,12 +94,10 @@ final class Claims {
 
     /** Adds a claim, or indexes it by its new footprint. */
     void put(Claim claim) {
-        if (all.add(claim)) {
-            count.incrementAndGet();
-        }
+        all.add(claim);
         if (!claim.isHeld()) { // another thread has revoked it
             remove(claim);
-        } else if (indexing || count.get() > MAX_UNINDEXED) {
+        } else if (indexing || all.size() > MAX_UNINDEXED) {
             index(claim);
         }
     }
@@ -126,9 +122,7 @@ final class Claims {
 
     /** Removes a claim that has ended. */
     void remove(Claim claim) {
-        if (all.remove(claim)) {
-            count.decrementAndGet();
-        }
+        all.remove(claim);
         if (indexing || !claim.indexed.equals(Footprint.NONE)) {
             lock.lock();
             try {
@@ -195,6 +189,9 @@ final class Claims {
                 && other.footprint.readsAny(keys);
         boolean indexed = indexing;
         for (Claim other : all) {
+            if (other.ticket >= ticket) {
+                return false;
+            }
             if (invalidated.test(other)) {
                 return true;
             }

@@ -22,7 +22,7 @@ import java.util.Map;
 @SuppressWarnings("ByteBufferBackingArray") // keys wrap whole arrays
 sealed class EngineBackend implements Backend permits SnapshotBackend {
 
-    private final TransactionContext context;
+    final TransactionContext context;
     private final ReadSet reads;
 
     /** An update reads one key, and writes at most that one. Unlike in a transaction, its value may become a blob. */

@@ -77,14 +77,15 @@ public final class OpenTransaction {
         Object jfrEvent = JfrEvents.beginTransaction();
         // A function on this thread cannot go on before this commit ends, so the commit shares its ticket.
         TurnQueue.Turn turn = context.turns().newTurn(context.store(), RetryLoop.currentTurn());
-        Boolean committed = null;
+        boolean committed = false;
+        int conflicts = 0;
         try (turn) {
             turn.beforeCommit(attempt, 0);
             committed = attempt.commit(options, turn::close);
+            conflicts = committed ? 0 : 1;
             return committed;
         } finally {
-            int conflicts = Boolean.FALSE.equals(committed) ? 1 : 0;
-            context.events().transactionEnded(jfrEvent, Boolean.TRUE.equals(committed), conflicts, turn.queuedNanos());
+            context.events().transactionEnded(jfrEvent, committed, conflicts, turn.queuedNanos());
         }
     }
 

@@ -31,13 +31,11 @@ import java.util.Set;
 @SuppressWarnings("ByteBufferBackingArray") // keys wrap whole arrays
 final class SnapshotBackend extends EngineBackend {
 
-    private final TransactionContext context;
     private final SnapshotHandle snapshot;
     private final boolean serializable;
 
     SnapshotBackend(TransactionContext context, Isolation isolation) {
         super(context, false);
-        this.context = context;
         this.serializable = isolation == Isolation.SERIALIZABLE;
         this.snapshot = context.snapshots().get();
     }
@@ -55,9 +53,7 @@ final class SnapshotBackend extends EngineBackend {
     @Override
     public VersionedValue read(byte[] key, boolean withValue) {
         VersionedValue value = snapshot.versioned(key, withValue);
-        if (serializable) {
-            reads().require(key, value);
-        }
+        reads().require(key, value);
         return value;
     }
 

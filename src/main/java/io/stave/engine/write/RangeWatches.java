@@ -44,7 +44,7 @@ final class RangeWatches {
         }
     }
 
-    /** Moves the request's own watches of the key to a list, so that the search finds the others. */
+    /** Moves the request's own watches of the key to a list, so that the search finds those of other requests. */
     private void report(byte[] key, WriteRequest request, List<RangeWatch> own) {
         while (unchanged.find(key) instanceof RangeWatch watch) {
             if (request.isCommitOf(watch.owner)) {

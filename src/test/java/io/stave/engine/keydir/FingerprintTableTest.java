@@ -86,6 +86,27 @@ class FingerprintTableTest {
         model.forEach((id, value) -> assertTrue(table.find(id.high, id.low, id.tag, found) && found.value == value));
     }
 
+    @Test
+    void putIfAbsentLooksOnlyAtTagsFromTheMinimumOn() {
+        assertTrue(table.putIfAbsent(high(1), 0, 10, 15, 1));
+        assertFalse(table.putIfAbsent(high(1), 0, 10, 12, 2));
+        assertTrue(table.putIfAbsent(high(1), 0, 20, 22, 3));
+        assertTrue(table.find(high(1), 0, 10, found) && found.value == 1);
+        assertEquals(2, table.count());
+    }
+
+    /** Checks the numbers in the docs. */
+    @Test
+    void quickGrowthTakesABoundedAmountOfExtraMemory() {
+        FingerprintTable quick = new FingerprintTable(memory, FingerprintTable.Filter.ALL, 2 << 20);
+        for (int i = 1; i <= 300_000; i++) {
+            quick.put(high(i), 0, 0, i);
+            assertTrue(quick.bytes() <= (long) FingerprintTable.MAX_ENTRY_BYTES * i + (2 << 20), i + " entries");
+            assertTrue(quick.bytes() - memory.used <= 1 << 20, i + " entries");
+        }
+        quick.close();
+    }
+
     /** Checks the numbers in the docs. */
     @Test
     void entryTakesFewBytesAndNoChangeCopiesMoreThanABucket() {

@@ -172,7 +172,7 @@ public final class GateDirectory implements StoreDirectory {
         counts.computeIfAbsent(act, key -> new ConcurrentHashMap<>())
                 .computeIfAbsent(name, key -> new AtomicInteger())
                 .incrementAndGet();
-        if (!name.isEmpty() && act != FileOp.RELEASE) { // the others concern only memory
+        if (!name.isEmpty() && act != FileOp.RELEASE) { // other operations concern only memory
             LockOrder.checkIo();
         }
         int[] held = LockOrder.suspend(); // a rule may play another thread

@@ -117,7 +117,8 @@ final class UndoLog {
             purging = false;
             return unused;
         }
-        // Whether the same entries begin and end here is unknown, but makes no difference to what the others see.
+        // Whether the same entries begin and end here is unknown, but makes no difference to what the remaining
+        // snapshots see.
         long exclusive = Math.min(removed.beginning, removed.ending);
         if (index < open.size()) {
             open.get(index).beginning += removed.beginning - exclusive;
@@ -208,10 +209,10 @@ final class UndoLog {
             entries = new FingerprintTable(memory, this::isSeen, Math.min(MAX_QUICK_BYTES, limit / 4));
             table = entries;
             untilCheck = maxEntries;
-        } else if (entries.find(high, low, UndoEntry.minTag(added.serial()), examined.words)) {
+        }
+        if (!entries.putIfAbsent(high, low, UndoEntry.minTag(added.serial()), added.words.tag, added.words.value)) {
             return false; // a group can have a key twice, and can be prepared twice
         }
-        entries.put(high, low, added.words.tag, added.words.value);
         open.get(oldest(added::existedAt)).beginning++;
         open.get(open.size() - 1).ending++;
         return true;

@@ -108,7 +108,7 @@ class SnapshotLimitsTest {
             assertEquals(0, snapshot.undoBytes(), "new keys and scans use no undo memory");
             put(0, 5_000, 30);
             long bytes = snapshot.undoBytes();
-            assertTrue(bytes >= 24 * 5_000 && bytes <= 52 * 5_000, bytes + " bytes for 5000 keys");
+            assertTrue(bytes >= 24 * 5_000 && bytes <= 75 * 5_000, bytes + " bytes for 5000 keys");
             for (int i = 0; i < 10; i++) {
                 put(0, 5_000, i);
             }
