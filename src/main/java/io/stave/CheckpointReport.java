@@ -2,10 +2,11 @@ package io.stave;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 
 /**
- * The result of a {@linkplain Stave#checkpoint checkpoint} or a {@linkplain Stave#restore restore}.
+ * The result of a {@linkplain Stave#checkpoint(Path) checkpoint} or a {@linkplain Stave#restore restore}.
  *
  * @param directory the destination directory
  * @param version the checkpoint reflects every write up to this version and none after it
@@ -18,7 +19,9 @@ import java.util.Objects;
  * @param copied the number of files copied, either because the directories cannot share files or because this was a
  *     restore
  * @param bytesCopied the total size of the copied files
- * @param duration the elapsed time of the call
+ * @param duration the time from the call until the checkpoint was complete
+ * @param files all files that a copy of the checkpoint needs, with the MANIFEST last. A directory with these files is a
+ *     store. Since 0.8
  * @since 0.1
  */
 public record CheckpointReport(
@@ -31,11 +34,49 @@ public record CheckpointReport(
         int linked,
         int copied,
         long bytesCopied,
-        Duration duration) {
+        Duration duration,
+        List<CheckpointFile> files) {
 
     /** Rejects null components. */
     public CheckpointReport {
         Objects.requireNonNull(directory, "directory");
         Objects.requireNonNull(duration, "duration");
+        files = List.copyOf(files);
+    }
+
+    /**
+     * Creates a report without files.
+     *
+     * @param directory the destination directory
+     * @param version the last version that the checkpoint reflects
+     * @param segments the number of segments
+     * @param blobs the number of blobs
+     * @param bytes the total size of the segments and blobs
+     * @param kept the number of files that were already present
+     * @param linked the number of linked files
+     * @param copied the number of copied files
+     * @param bytesCopied the total size of the copied files
+     * @param duration the elapsed time
+     */
+    public CheckpointReport(
+            Path directory,
+            long version,
+            int segments,
+            int blobs,
+            long bytes,
+            int kept,
+            int linked,
+            int copied,
+            long bytesCopied,
+            Duration duration) {
+        this(directory, version, segments, blobs, bytes, kept, linked, copied, bytesCopied, duration, List.of());
+    }
+
+    /** Counts the files instead of listing them, since there may be thousands. */
+    @Override
+    public String toString() {
+        return "CheckpointReport[directory=" + directory + ", version=" + version + ", segments=" + segments
+                + ", blobs=" + blobs + ", bytes=" + bytes + ", kept=" + kept + ", linked=" + linked + ", copied="
+                + copied + ", bytesCopied=" + bytesCopied + ", duration=" + duration + ", files=" + files.size() + "]";
     }
 }

@@ -927,8 +927,40 @@ public interface Stave extends StaveReader {
     CheckpointReport checkpoint(Path directory);
 
     /**
-     * Takes a checkpoint like {@link #checkpoint}, but always copies files instead of linking them. Hard links left by
-     * an earlier checkpoint in the directory are replaced with copies.
+     * Takes a checkpoint like {@link #checkpoint(Path)}, with other settings. With
+     * {@link CheckpointOptions#verify(boolean) verify(false)}, its time depends only on the number of files and on what
+     * was written since the last one.
+     *
+     * @param directory the destination, which is created if missing
+     * @param options whether to verify and to link the files
+     * @return the contents of the checkpoint and the work done
+     * @since 0.8
+     */
+    default CheckpointReport checkpoint(Path directory, CheckpointOptions options) {
+        return options.link() ? checkpoint(directory) : checkpointCopy(directory);
+    }
+
+    /**
+     * Fixes the point in time of a checkpoint, and finishes it in the background. The checkpoint has every write that
+     * was acknowledged before this call, and none that begins after it. The call takes about one fsync.
+     *
+     * <p>Checkpoints finish in the order of their calls. The call waits while 16 are unfinished, and in a store with
+     * blobs, until the keydir has loaded. Closing the store ends them with {@link StoreClosedException}; cancelling the
+     * future does not. The directory has no new MANIFEST before all other files are durable.
+     *
+     * @param directory the destination, which is created if missing
+     * @param options whether to verify and to link the files
+     * @return a future that completes when the checkpoint is durable, or with an exception of {@link #checkpoint(Path)}
+     * @throws StoreFailedException if the store has stopped accepting writes
+     * @since 0.8
+     */
+    default CompletableFuture<CheckpointReport> checkpointAsync(Path directory, CheckpointOptions options) {
+        return CompletableFuture.completedFuture(checkpoint(directory, options));
+    }
+
+    /**
+     * Takes a checkpoint like {@link #checkpoint(Path)}, but always copies files instead of linking them. Hard links
+     * left by an earlier checkpoint in the directory are replaced with copies.
      *
      * @param directory the destination, which is created if missing
      * @return the contents of the checkpoint and the work done

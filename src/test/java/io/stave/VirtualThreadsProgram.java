@@ -170,6 +170,8 @@ final class VirtualThreadsProgram {
         }
         driver.once(() -> {
             StoreInternals.saveImage(store);
+            store.checkpointAsync(driver.newPath(), CheckpointOptions.defaults().verify(false))
+                    .join();
             return Stave.restore(store.checkpoint(driver.newPath()).directory(), driver.newPath());
         });
         driver.concurrently(() -> ApiDriver.consume(store));

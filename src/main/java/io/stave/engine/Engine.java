@@ -5,6 +5,7 @@ import io.stave.BatchResult;
 import io.stave.BlobUpload;
 import io.stave.BlobWriter;
 import io.stave.Changes;
+import io.stave.CheckpointOptions;
 import io.stave.CheckpointReport;
 import io.stave.Durability;
 import io.stave.MergePlan;
@@ -21,6 +22,7 @@ import io.stave.StoreFullException;
 import io.stave.StoreHealth;
 import io.stave.StoreIOException;
 import io.stave.WriteOptions;
+import io.stave.engine.backup.Checkpoints;
 import io.stave.engine.backup.Restore;
 import io.stave.engine.blob.BlobCommit;
 import io.stave.engine.changes.StoreChanges;
@@ -51,7 +53,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -376,15 +378,27 @@ public final class Engine extends AbstractStoreReader
 
     @Override
     public CheckpointReport checkpoint(Path path) {
-        return takeCheckpoint(path, target -> components.maintenance.checkpoints.take(target, true));
+        return checkpoint(path, CheckpointOptions.defaults());
+    }
+
+    @Override
+    public CheckpointReport checkpoint(Path path, CheckpointOptions settings) {
+        Objects.requireNonNull(settings, "options");
+        return withCheckpoints(path, (checkpoints, destination) -> checkpoints.take(destination, settings));
+    }
+
+    @Override
+    public CompletableFuture<CheckpointReport> checkpointAsync(Path path, CheckpointOptions settings) {
+        Objects.requireNonNull(settings, "options");
+        return withCheckpoints(path, (checkpoints, destination) -> checkpoints.start(destination, settings));
     }
 
     @Override
     public void checkpoint(Path path, Predicate<Path> verify) {
-        var unused = takeCheckpoint(
+        var unused = withCheckpoints(
                 path,
-                target ->
-                        components.maintenance.checkpoints.take(target, true, name -> verify.test(path.resolve(name))));
+                (checkpoints, destination) ->
+                        checkpoints.takeConcurrently(destination, name -> verify.test(path.resolve(name))));
     }
 
     @Override
@@ -395,16 +409,13 @@ public final class Engine extends AbstractStoreReader
 
     @Override
     public CheckpointReport checkpointCopy(Path path) {
-        return takeCheckpoint(path, target -> components.maintenance.checkpoints.take(target, false));
+        return checkpoint(path, CheckpointOptions.defaults().link(false));
     }
 
-    private CheckpointReport takeCheckpoint(Path path, Function<StoreDirectory, CheckpointReport> take) {
+    private <T> T withCheckpoints(Path path, BiFunction<Checkpoints, Checkpoints.Destination, T> call) {
         ensureOpen();
-        try (StoreDirectory target = RealDirectory.create(path)) {
-            return components.errorHandler.reporting(() -> take.apply(target));
-        } catch (IOException e) {
-            throw new StoreIOException("cannot use the directory " + path + ": " + FileErrors.describe(e), e);
-        }
+        Checkpoints.Destination destination = Checkpoints.Destination.of(Objects.requireNonNull(path, "directory"));
+        return components.errorHandler.reporting(() -> call.apply(components.maintenance.checkpoints, destination));
     }
 
     @Override

@@ -55,17 +55,14 @@ public final class Maintenance {
                 () -> publication.published() - sequenceAtOpen + writes.keydirUpdater.copies());
         storage.space.cache(imageSaver::evict);
         this.checkpoints = new Checkpoints(
-                engine.directory(),
-                storage.manifestEditor,
+                engine,
                 writes.queue,
                 writes.log,
                 writes.sealer,
                 () -> storage.pinnedFiles.pin(publication.published()),
                 storage.liveBlobs,
-                storage.clock,
-                load::await,
-                imageSaver,
-                engine.errorHandler());
+                load,
+                imageSaver);
         CompressionPolicy compression = new CompressionPolicy(options, engine);
         InputDeleter deleter = new InputDeleter(engine, reclaimer, storage.pinnedFiles);
         MergeInputs inputs = new MergeInputs(engine, deleter, compression);

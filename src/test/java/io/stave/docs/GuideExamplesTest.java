@@ -38,7 +38,7 @@ class GuideExamplesTest {
             import org.springframework.stereotype.*;
 
             class Guide {
-                static Path path, backup, restored, temporaryDirectory;
+                static Path path, backup, restored, directory, linked, temporaryDirectory;
                 static Stave store;
                 static byte[] key = {1}, otherKey = {2}, prefix = {}, value = {3}, newValue = {4}, counter = {5};
                 static InputStream inputStream = new ByteArrayInputStream(new byte[5000]);
@@ -62,6 +62,16 @@ class GuideExamplesTest {
                     }
                 }
 
+                static Bucket bucket = new Bucket();
+
+                @SuppressWarnings("serial")
+                static class Bucket extends HashSet<String> {
+                    void upload(String name, Path file) throws IOException {
+                        Files.readAllBytes(file);
+                        add(name);
+                    }
+                }
+
                 interface Example {
                     void run() throws Exception;
                 }
@@ -80,6 +90,8 @@ class GuideExamplesTest {
                     path = Path.of(args[0], "path");
                     backup = Path.of(args[0], "backup");
                     restored = Path.of(args[0], "restored");
+                    directory = Path.of(args[0], "directory");
+                    linked = Path.of(args[0], "linked");
                     temporaryDirectory = Path.of(args[0], "temporary");
                     Options options = Options.defaults().blobThreshold(1000).blobChunkLength(512);
                     try (Stave opened = Stave.open(Path.of(args[0], "store"), options)) {

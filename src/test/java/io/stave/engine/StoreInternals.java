@@ -1,5 +1,6 @@
 package io.stave.engine;
 
+import io.stave.CheckpointOptions;
 import io.stave.CheckpointReport;
 import io.stave.Stave;
 import io.stave.engine.changes.StoreChanges;
@@ -12,6 +13,7 @@ import io.stave.engine.merge.BackgroundMerge;
 import io.stave.engine.recovery.KeydirLoad;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
@@ -96,8 +98,17 @@ public final class StoreInternals {
 
     /** Takes a checkpoint in any kind of directory, which the caller closes. */
     public static CheckpointReport checkpoint(Stave store, StoreDirectory target) {
+        return checkpoint(store, target, CheckpointOptions.defaults());
+    }
+
+    public static CheckpointReport checkpoint(Stave store, StoreDirectory target, CheckpointOptions options) {
         return components(store)
                 .errorHandler
-                .reporting(() -> components(store).maintenance.checkpoints.take(target, true));
+                .reporting(() -> components(store).maintenance.checkpoints.take(step -> step.apply(target), options));
+    }
+
+    public static CompletableFuture<CheckpointReport> checkpointAsync(
+            Stave store, StoreDirectory target, CheckpointOptions options) {
+        return components(store).maintenance.checkpoints.start(step -> step.apply(target), options);
     }
 }

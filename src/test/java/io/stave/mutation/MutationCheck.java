@@ -102,6 +102,7 @@ class MutationCheck {
                 "-ea",
                 // The sample that a regular build runs may miss some mutants.
                 "-Dproof=quick",
+                "-Dstave.test.waitSeconds=30", // a mutant often makes a test wait for ever
                 "-Djqwik.tries.default=15",
                 // Some tests use the Chronicle keydir, which needs these flags.
                 "--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED",

@@ -19,7 +19,6 @@ import io.stave.engine.segments.StoreLock;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -139,12 +138,12 @@ final class CheckpointTarget implements Closeable {
         segments.forEach(this::checkSameSegment);
         deleteAllBut(previous == null ? List.of() : previous.segments());
         mark(StoreFiles.CHECKPOINT);
+        int kept = 0;
         try {
             mark(StoreFiles.CHECKPOINT_UPDATE);
             directory.forceNames();
             // The filters of the old hints are wrong if a repair has given the source a new secret.
             boolean sameSecret = previous == null || previous.secret().equals(source.secret());
-            int kept = 0;
             for (ListedSegment segment : segments) {
                 if (isKept(segment) && copier.mayKeep(SegmentNames.segment(segment.id()))) {
                     kept++;
@@ -165,9 +164,6 @@ final class CheckpointTarget implements Closeable {
             directory.forceNames();
             Manifest next = next(source, segments);
             ManifestFile.install(directory, copier.hasImage() ? withHistory(next, source, version) : next);
-            finish(content, copier);
-            return copier.report(
-                    directory.path(), version, content, kept, Duration.ofNanos(System.nanoTime() - started));
         } catch (ForceFailedException e) {
             // Either MANIFEST may be installed, so keep the files of both.
             throw e;
@@ -175,6 +171,8 @@ final class CheckpointTarget implements Closeable {
             discard(e);
             throw e;
         }
+        finish(content, copier);
+        return copier.report(version, content, kept, started);
     }
 
     private void mark(String marker) throws IOException {

@@ -1,20 +1,29 @@
 package io.stave.engine.backup;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.stave.CheckpointOptions;
 import io.stave.CheckpointReport;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
+import io.stave.StoreIOException;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.Failures;
+import io.stave.engine.common.Scheduler;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.image.ImageSaver;
+import io.stave.engine.io.FileErrors;
+import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.StackGuard;
 import io.stave.engine.log.ActiveLog;
+import io.stave.engine.log.EngineContext;
 import io.stave.engine.log.Sealer;
+import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.segments.FilePin;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.ManifestEditor;
@@ -22,99 +31,189 @@ import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.write.WriteQueue;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.ReadWriteLock;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes checkpoints of an open store.
+ * Takes checkpoints of an open store, in two steps.
  *
- * <p>The point in time is captured between two group commits, after fsyncing the log and switching to a new segment.
- * Every segment then contains only earlier records, in complete batches, and will not be appended to. The files are
- * protected from deletion by merges and are sealed in the background as usual, so writers wait only for one fsync and
- * one segment switch.
+ * <ol>
+ *   <li>The {@link Point} in time is fixed between two group commits, after fsyncing the log and switching to a new
+ *       segment. Every segment then contains only earlier records, in complete batches, and will not be appended to.
+ *       Writers wait only for this step.
+ *   <li>The segments are sealed in the background as usual, and then linked or copied. Until then they are protected
+ *       from deletion by merges, and the keydir image does not advance.
+ * </ol>
+ *
+ * <p>The second steps run in the order of their points, so a directory never goes back to an earlier state.
  */
 public final class Checkpoints {
 
+    /** Each holds a thread, and the segments that merges have replaced since its point. */
+    private static final int MAX_UNFINISHED = 16;
+
+    /** Runs the second step in a directory that it opens and closes. */
+    public interface Destination {
+        CheckpointReport use(Function<StoreDirectory, CheckpointReport> step);
+
+        static Destination of(Path path) {
+            return step -> {
+                try (StoreDirectory target = RealDirectory.create(path)) {
+                    return step.apply(target);
+                } catch (IOException e) {
+                    throw new StoreIOException("cannot use the directory " + path + ": " + FileErrors.describe(e), e);
+                }
+            };
+        }
+    }
+
+    /** What a checkpoint holds between its two steps. */
+    private final class Point implements AutoCloseable {
+        final long started;
+
+        /** Also keeps the blobs whose last reference is replaced later. */
+        final FilePin files;
+
+        final List<LiveBlobs.Live> blobs;
+
+        /** Created by the write leader. */
+        Point(long started) {
+            this.started = started;
+            this.blobs = liveBlobs.list();
+            this.files = pin.get();
+        }
+
+        @Override
+        public void close() {
+            try (files) {
+                imageSaver.resume();
+            } finally {
+                lock.lock();
+                try {
+                    unfinished.remove(this);
+                    lock.signalAll();
+                } finally {
+                    lock.unlock();
+                }
+            }
+        }
+    }
+
     private final StoreDirectory directory;
     private final ManifestEditor manifestEditor;
+    private final ExpiryClock clock;
+    private final BackgroundErrorHandler errorHandler;
+    private final Scheduler scheduler;
     private final WriteQueue writeQueue;
     private final ActiveLog log;
     private final Sealer sealer;
     private final Supplier<FilePin> pin;
-    private final LiveBlobs blobs;
-    private final ExpiryClock clock;
-    private final Runnable awaitKeydir;
+    private final LiveBlobs liveBlobs;
+    private final KeydirLoad load;
     private final ImageSaver imageSaver;
-    private final BackgroundErrorHandler errorHandler;
 
-    private final Mutex oneAtATime = new Mutex(LockRank.JOB);
+    /** Held while a point is fixed. */
+    private final Mutex lock = new Mutex(LockRank.JOB);
 
-    /** Read-locked by each running checkpoint. */
-    private final ReadWriteLock running = new ReentrantReadWriteLock();
+    /** Oldest first. */
+    @GuardedBy("lock")
+    private final Deque<Point> unfinished = new ArrayDeque<>();
 
     private volatile boolean closed;
 
     public Checkpoints(
-            StoreDirectory directory,
-            ManifestEditor manifestEditor,
+            EngineContext store,
             WriteQueue writeQueue,
             ActiveLog log,
             Sealer sealer,
             Supplier<FilePin> pin,
-            LiveBlobs blobs,
-            ExpiryClock clock,
-            Runnable awaitKeydir,
-            ImageSaver imageSaver,
-            BackgroundErrorHandler errorHandler) {
-        this.awaitKeydir = awaitKeydir;
-        this.imageSaver = imageSaver;
-        this.directory = directory;
-        this.manifestEditor = manifestEditor;
+            LiveBlobs liveBlobs,
+            KeydirLoad load,
+            ImageSaver imageSaver) {
+        this.directory = store.directory();
+        this.manifestEditor = store.manifestEditor();
+        this.clock = store.clock();
+        this.errorHandler = store.errorHandler();
+        this.scheduler = store.settings().scheduler();
         this.writeQueue = writeQueue;
         this.log = log;
         this.sealer = sealer;
         this.pin = pin;
-        this.blobs = blobs;
-        this.clock = clock;
-        this.errorHandler = errorHandler;
+        this.liveBlobs = liveBlobs;
+        this.load = load;
+        this.imageSaver = imageSaver;
     }
 
     /**
-     * Writes a checkpoint of the current state to {@code target}, which the caller must close.
+     * Writes a checkpoint of the current state.
      *
-     * @param link whether files may be hard-linked
      * @throws StoreClosedException if the store is closed concurrently
      * @throws StoreFailedException if the store has stopped, or stops because the fsync fails
      */
-    public CheckpointReport take(StoreDirectory target, boolean link) {
-        awaitKeydir.run(); // so that a failed load fails the checkpoint
-        oneAtATime.lock();
-        try {
-            return take(target, link, name -> true);
-        } finally {
-            oneAtATime.unlock();
+    public CheckpointReport take(Destination destination, CheckpointOptions options) {
+        if (options.verify()) {
+            load.await(); // so that a failed load fails the checkpoint
         }
+        return finishInOrder(fixPoint(), destination, options);
+    }
+
+    /** Like {@link #take}, but returns after the first step. Without a thread to spare, it runs both. */
+    public CompletableFuture<CheckpointReport> start(Destination destination, CheckpointOptions options) {
+        CompletableFuture<CheckpointReport> result = new CompletableFuture<>();
+        Point point = fixPoint();
+        Runnable finish = () -> {
+            try {
+                // The point is closed first, so a callback may close the store or take a checkpoint.
+                result.complete(finishInOrder(point, destination, options));
+            } catch (RuntimeException | Error e) {
+                result.completeExceptionally(e);
+            }
+        };
+        if (!scheduler.tryRun("stave-checkpoint", finish)) {
+            finish.run();
+        }
+        return result;
     }
 
     /**
-     * Writes a checkpoint concurrently with others, which must have different targets.
+     * Writes a checkpoint without waiting for earlier ones, which must have other destinations.
      *
      * @param verify selects the segments and hints to verify, by name
      */
-    public CheckpointReport take(StoreDirectory target, boolean link, Predicate<String> verify) {
-        long started = System.nanoTime();
-        if (mayHaveBlobs()) {
-            awaitKeydir.run(); // the live blobs are unknown until then
+    public CheckpointReport takeConcurrently(Destination destination, Predicate<String> verify) {
+        try (Point point = fixPoint()) {
+            return finish(point, destination, true, name -> StoreFiles.isBlob(name) || verify.test(name));
         }
+    }
 
-        return imageSaver.whilePaused(() -> write(target, link, verify, started));
+    private Point fixPoint() {
+        long started = System.nanoTime();
+        StackGuard.ensureRoom();
+        if (!load.isComplete() && mayHaveBlobs()) {
+            load.await(); // the live blobs are unknown until then
+        }
+        lock.lock();
+        try {
+            while (unfinished.size() == MAX_UNFINISHED && !closed) {
+                lock.await();
+            }
+            ensureOpen();
+            Point point = rollAndPin(started);
+            unfinished.add(point);
+            return point;
+        } finally {
+            lock.unlock();
+        }
     }
 
     private boolean mayHaveBlobs() {
@@ -125,60 +224,69 @@ public final class Checkpoints {
         }
     }
 
-    private CheckpointReport write(StoreDirectory target, boolean link, Predicate<String> verify, long started) {
-        running.readLock().lock();
-        try (CheckpointTarget into = CheckpointTarget.open(target, manifestEditor.manifest())) {
-            ensureOpen();
-            Captured capture = capture();
-            try (FilePin pin = capture.files) {
-                FileCopier copier = new FileCopier(directory, target, link, verify, this::ensureOpen);
-                return into.fill(content(capture), manifestEditor.manifest(), pin.version(), copier, started);
-            }
-        } catch (IOException e) {
-            ensureOpen();
-            throw Failures.translate("taking a checkpoint of " + directory.path() + " in " + target.path(), e);
-        } finally {
-            running.readLock().unlock();
-        }
-    }
-
-    /**
-     * The pinned segments and the referenced blobs. The pin also keeps blobs whose last reference is replaced later.
-     */
-    private record Captured(FilePin files, List<LiveBlobs.Live> blobs) {}
-
-    private Captured capture() {
-        AtomicReference<@Nullable Captured> taken = new AtomicReference<>();
+    private Point rollAndPin(long started) {
+        AtomicReference<@Nullable Point> fixed = new AtomicReference<>();
+        imageSaver.pause();
         try {
             writeQueue.forceThen(() -> {
-                log.roll();
-                List<LiveBlobs.Live> live = blobs.list();
-                taken.set(new Captured(pin.get(), live));
+                log.rollEarly();
+                fixed.set(new Point(started));
             });
-            StaveException unsealed = sealer.await();
-            errorHandler.check();
-            if (unsealed != null) {
-                throw unsealed;
-            }
-            return Objects.requireNonNull(taken.get());
+            return Objects.requireNonNull(fixed.get());
         } catch (Throwable e) {
-            Captured capture = taken.get();
-            if (capture != null) {
-                capture.files.close();
+            Point point = fixed.get();
+            if (point == null) {
+                imageSaver.resume();
+            } else {
+                point.close();
             }
             throw e;
         }
     }
 
+    private CheckpointReport finishInOrder(Point point, Destination destination, CheckpointOptions options) {
+        try (point) {
+            lock.lock();
+            try {
+                while (!point.equals(unfinished.getFirst()) && !closed) {
+                    lock.await();
+                }
+            } finally {
+                lock.unlock();
+            }
+            return finish(point, destination, options.link(), name -> options.verify());
+        }
+    }
+
+    private CheckpointReport finish(Point point, Destination destination, boolean link, Predicate<String> verify) {
+        ensureOpen();
+        return errorHandler.reporting(() -> destination.use(target -> write(point, target, link, verify)));
+    }
+
+    private CheckpointReport write(Point point, StoreDirectory target, boolean link, Predicate<String> verify) {
+        try (CheckpointTarget into = CheckpointTarget.open(target, manifestEditor.manifest())) {
+            StaveException unsealed = sealer.await();
+            errorHandler.check();
+            if (unsealed != null) {
+                throw unsealed;
+            }
+            FileCopier copier = new FileCopier(directory, target, link, verify, this::ensureOpen);
+            return into.fill(content(point), manifestEditor.manifest(), point.files.version(), copier, point.started);
+        } catch (IOException e) {
+            ensureOpen();
+            throw Failures.translate("taking a checkpoint of " + directory.path() + " in " + target.path(), e);
+        }
+    }
+
     /** Omits deleted blobs of expired values, whose keys are in the keydir from each open until the next sweep. */
-    private CheckpointContent content(Captured capture) throws IOException {
+    private CheckpointContent content(Point point) throws IOException {
         List<BlobReference> needed = new ArrayList<>();
-        for (LiveBlobs.Live live : capture.blobs) {
+        for (LiveBlobs.Live live : point.blobs) {
             if (!clock.expired(live.expiry) || directory.exists(live.blob.file())) {
                 needed.add(live.blob);
             }
         }
-        return CheckpointContent.of(listed(capture.files), needed);
+        return CheckpointContent.of(listed(point.files), needed);
     }
 
     private static List<ListedSegment> listed(FilePin pin) {
@@ -205,11 +313,17 @@ public final class Checkpoints {
         }
     }
 
-    /** Rejects new checkpoints, cancels running ones, and waits for them to end. */
-    @SuppressWarnings("LockNotBeforeTry") // the lock is taken only to wait for its holder
+    /** Rejects new checkpoints, cancels unfinished ones, and waits for them to end. */
     public void close() {
         closed = true;
-        running.writeLock().lock();
-        running.writeLock().unlock();
+        lock.lock();
+        try {
+            lock.signalAll();
+            while (!unfinished.isEmpty()) {
+                lock.await();
+            }
+        } finally {
+            lock.unlock();
+        }
     }
 }

@@ -1,5 +1,6 @@
 package io.stave.engine.backup;
 
+import io.stave.CheckpointFile;
 import io.stave.CheckpointReport;
 import io.stave.CorruptionException;
 import io.stave.StaveException;
@@ -25,7 +26,6 @@ import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
@@ -41,7 +41,7 @@ final class FileCopier {
     private final boolean link;
     private final Predicate<String> verify;
     private final Runnable checkCancelled;
-    private final ByteBuffer piece = ByteBuffer.allocate(PIECE);
+    private ByteBuffer piece = ByteBuffer.allocate(0);
     private final SyncInterval interval = new SyncInterval();
 
     private int linked;
@@ -58,7 +58,7 @@ final class FileCopier {
         this(source, target, link, name -> true, checkCancelled);
     }
 
-    /** Creates a copier that verifies only the segments and hints whose names {@code verify} accepts. */
+    /** Creates a copier that verifies only the files whose names {@code verify} accepts. */
     FileCopier(
             StoreDirectory source,
             StoreDirectory target,
@@ -184,6 +184,7 @@ final class FileCopier {
     }
 
     private void copy(String name, String copy, long maxBytes) throws IOException {
+        piece = piece.capacity() == 0 ? ByteBuffer.allocate(PIECE) : piece;
         try (ReadableFile from = source.open(name);
                 WritableFile to = new IncrementalSyncFile(target.create(copy), interval)) {
             long length = Math.min(maxBytes, from.length());
@@ -217,7 +218,9 @@ final class FileCopier {
             bytesCopied += blob.fileLength();
         }
         try {
-            verify(target, blob, checkCancelled);
+            if (verify.test(name)) {
+                verify(target, blob, checkCancelled);
+            }
         } catch (IOException | RuntimeException e) {
             // Do not leave a bad blob under its final name, because the next checkpoint does not verify its chunks
             // again.
@@ -240,9 +243,10 @@ final class FileCopier {
         }
     }
 
-    CheckpointReport report(Path directory, long version, CheckpointContent content, int kept, Duration duration) {
+    CheckpointReport report(long version, CheckpointContent content, int kept, long started) throws IOException {
+        List<CheckpointFile> files = FileIdentities.list(target, content);
         return new CheckpointReport(
-                directory,
+                target.path(),
                 version,
                 content.segments().size(),
                 content.blobs().size(),
@@ -251,6 +255,7 @@ final class FileCopier {
                 linked,
                 copied,
                 bytesCopied,
-                duration);
+                Duration.ofNanos(System.nanoTime() - started),
+                files);
     }
 }

@@ -21,7 +21,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +46,7 @@ public final class ImageSaver {
     private final LongSupplier changes;
     private final Worker worker;
 
-    /** Guards the fields below. Fair, so that a checkpoint gets in between two batches. */
+    /** Guards the fields below. Fair, so that a waiting thread gets in between two batches. */
     private final Mutex saving = new Mutex(LockRank.JOB_STEP, true);
 
     private @Nullable SavePolicy policy;
@@ -137,7 +136,7 @@ public final class ImageSaver {
             nextAttempt = started + RETRY_NANOS;
             return false;
         }
-        // A checkpoint, an eviction or a close waits for one table, not for the batch.
+        // An eviction or a close waits for one table, not for the batch.
         save(tables, () -> saving.hasQueuedThreads() || !onDisk.get() || isPastCloseDeadline());
         nextSpareTime = started + (System.nanoTime() - started) * SPARE_TIME_DIVISOR;
         return true;
@@ -178,7 +177,7 @@ public final class ImageSaver {
             SavePolicy current = policy();
             long before = changes.getAsLong();
             onDisk.set(true);
-            List<Integer> tables = writer.save((CompactKeydir) load.keydir(), wanted, stop);
+            List<Integer> tables = writer.save((CompactKeydir) load.keydir(), wanted, stop, () -> pauses.get() > 0);
             long keys = load.keydir().count();
             tables.forEach(table -> current.saved(table, before, keys));
             store.errorHandler().recoverable().succeeded(Work.IMAGE);
@@ -248,19 +247,16 @@ public final class ImageSaver {
         }
     }
 
-    /** Runs {@code task} while no table is saved, so that none gets ahead of a checkpoint. Tasks may overlap. */
-    public <T> T whilePaused(Supplier<T> task) {
-        saving.lock();
-        try {
-            pauses.incrementAndGet();
-        } finally {
-            saving.unlock();
-        }
-        try {
-            return task.get();
-        } finally {
-            pauses.decrementAndGet();
-        }
+    /**
+     * Until {@link #resume}, saves no table that is copied from now on, so that none gets ahead of a checkpoint. Does
+     * not wait for a running save. Pauses may overlap.
+     */
+    public void pause() {
+        pauses.incrementAndGet();
+    }
+
+    public void resume() {
+        pauses.decrementAndGet();
     }
 
     /** Stops the worker. */

@@ -66,15 +66,20 @@ public final class TableWriter {
      * Saves these tables of a fully loaded keydir. They share one fsync of the log.
      *
      * @param stop asked after each table whether to skip the rest
+     * @param paused asked after each copy whether to discard it, and to skip the rest
      * @return the tables that were saved
      */
-    List<Integer> save(CompactKeydir keydir, List<Integer> wanted, BooleanSupplier stop) throws IOException {
+    List<Integer> save(CompactKeydir keydir, List<Integer> wanted, BooleanSupplier stop, BooleanSupplier paused)
+            throws IOException {
         List<Integer> tables = new ArrayList<>();
         store.manifestEditor().persistHistory();
         try {
             for (int table : wanted) {
                 tables.add(table);
-                write(keydir, table);
+                if (!write(keydir, table, paused)) {
+                    tables.remove(tables.size() - 1);
+                    break;
+                }
                 if (stop.getAsBoolean()) {
                     break;
                 }
@@ -100,7 +105,7 @@ public final class TableWriter {
         return TableFile.name(table) + ".tmp";
     }
 
-    private void write(CompactKeydir keydir, int table) throws IOException {
+    private boolean write(CompactKeydir keydir, int table, BooleanSupplier paused) throws IOException {
         long watermark = published.getAsLong();
         List<SegmentEntry> segments = store.segments().list().stream()
                 .filter(TableWriter::isIdentifiable)
@@ -113,6 +118,9 @@ public final class TableWriter {
             shape = keydir.copyTable(table, slots);
         } while (shape == null);
         long lastSequence = lastAppended();
+        if (paused.getAsBoolean()) {
+            return false;
+        }
 
         ManifestEditor manifest = store.manifestEditor();
         TableHeader header = new TableHeader(
@@ -129,6 +137,7 @@ public final class TableWriter {
             TableFile.write(file, header, slots);
             file.force();
         }
+        return true;
     }
 
     /** A segment with neither a digest nor a sequence could be mistaken for one that gets its id after a rollback. */

@@ -210,6 +210,12 @@ public final class ActiveLog implements AutoCloseable {
         closeActive();
     }
 
+    /** Like {@link #roll}, for a caller that is likely to roll again before a segment is half full. Leader only. */
+    public void rollEarly() {
+        next.stayAhead();
+        roll();
+    }
+
     private void closeActive() {
         SegmentAppender last = active;
         if (last != null) {

@@ -56,6 +56,11 @@ final class SegmentPreallocator {
         return behind;
     }
 
+    /** Has each segment requested as soon as the previous one is started. */
+    void stayAhead() {
+        behind = true;
+    }
+
     /** Whether the next segment has been requested. */
     boolean requested() {
         return next != null;

@@ -52,6 +52,9 @@ import java.util.List;
  */
 public final class Recovery {
 
+    /** Zeros up to 1/N of a segment's length stay, because an uploader of checkpoints sends a shorter file again. */
+    private static final int SLACK_DIVISOR = 16;
+
     private final StoreDirectory directory;
     private final ObsoleteFiles obsoleteFiles;
     private final ProgressMeter progress;
@@ -265,7 +268,7 @@ public final class Recovery {
 
     /**
      * Truncates the preallocated zeros after the end of a sealed segment. Each truncation costs an fsync, so a store
-     * with a keydir image defers this until its keydir is loaded.
+     * with a keydir image defers this until its keydir is loaded. A file that a checkpoint links to must not change.
      */
     public static void trim(StoreDirectory directory, StoreId storeId, ListedSegment listed) throws IOException {
         String name = SegmentNames.segment(listed.id());
@@ -273,9 +276,10 @@ public final class Recovery {
         try (ReadableFile file = directory.open(name)) {
             // Skip files from another store. A checkpoint may share them with that store, which may have the zeros
             // mapped.
-            slack = listed.storeId().equals(storeId) && file.length() > listed.length();
+            slack = listed.storeId().equals(storeId)
+                    && file.length() - listed.length() > listed.length() / SLACK_DIVISOR;
         }
-        if (slack) {
+        if (slack && !directory.isLinked(name)) {
             cut(directory, name, listed.length());
         }
     }

@@ -7,7 +7,8 @@ import java.util.function.Predicate;
 public interface SelectiveCheckpoints {
 
     /**
-     * Takes a checkpoint like {@link io.stave.Stave#checkpoint}, without waiting for other checkpoints in progress.
+     * Takes a checkpoint like {@link io.stave.Stave#checkpoint(Path)}, without waiting for other checkpoints in
+     * progress.
      *
      * @param directory a new directory
      * @param verify selects, by their path in that directory, the segments and hints to read and verify

@@ -4,8 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.CheckpointOptions;
 import io.stave.CorruptionException;
 import io.stave.TestDepth;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.CrashStates;
@@ -15,6 +17,8 @@ import java.io.IOException;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Crashes the checkpoint target at every file operation. Either the old or the new checkpoint must remain, and the next
@@ -31,12 +35,15 @@ class CheckpointCrashTest extends CheckpointStores {
     /** One in this many tried states is followed by another checkpoint. */
     private static final int AGAIN = 5;
 
-    @Test
-    void firstCheckpointIsAtomic() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void firstCheckpointIsAtomic(boolean verify) throws IOException {
         write(0, 8);
         for (boolean links : new boolean[] {true, false}) {
             SimulatedDirectory target = target(links).keepHistory();
-            checkpoint(target);
+            StoreInternals.checkpointAsync(
+                            store, target, CheckpointOptions.defaults().verify(verify))
+                    .join();
             Map<String, String> content = content(store);
             int states = 0;
             for (Replay replay = target.replay(); ; replay.step()) {

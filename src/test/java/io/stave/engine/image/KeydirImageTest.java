@@ -37,7 +37,6 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.spi.SelectiveCheckpoints;
-import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.QuietLog;
@@ -396,21 +395,20 @@ class KeydirImageTest {
     }
 
     @Test
-    void checkpointEndsABatchAfterTheCurrentTable() throws Exception {
+    void pauseEndsABatchAfterTheCurrentTable() throws Exception {
         GateDirectory gate = new GateDirectory(disk);
         try (Stave store = Engine.open(gate, OPTIONS, EngineSettings.INLINE.withImageKeys(KEYS))) {
             fill(store, 1);
             ImageSaver saver = StoreInternals.imageSaver(store);
-            AtomicReference<Background<List<String>>> paused = new AtomicReference<>();
+            AtomicBoolean paused = new AtomicBoolean();
             gate.rule((operation, name, position, length) -> {
-                if (name.startsWith(TableFile.name(0)) && paused.get() == null) {
-                    paused.set(Background.run(
-                                    () -> saver.whilePaused(() -> assertDoesNotThrow(() -> KeydirImage.files(disk))))
-                            .awaitWaiting());
+                if (name.startsWith(TableFile.name(0)) && !paused.getAndSet(true)) {
+                    saver.pause();
                 }
             });
             saver.catchUp();
-            assertEquals(List.of(TableFile.name(0)), paused.get().join());
+            assertEquals(List.of(TableFile.name(0)), KeydirImage.files(disk));
+            saver.resume();
             saver.catchUp();
             assertEquals(CompactKeydir.stripes(), KeydirImage.files(disk).size());
         }

@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
 /** Runs a call on its own thread, under a test's observation. The timeout only bounds how long a hang can last. */
 public final class Background<T> {
 
-    static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(10);
+    static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(Long.getLong("stave.test.waitSeconds", 600));
 
     private final Thread thread;
     private final CompletableFuture<T> result = new CompletableFuture<>();

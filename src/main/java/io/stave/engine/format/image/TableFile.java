@@ -31,7 +31,7 @@ import java.util.zip.CRC32C;
  *   table        24   hash check u64; keys, slots, home slots, segments, each u32
  *   segment      36   id, digest, earliest expiry, each u64; tombstone bytes, expired bytes, sealed, each u32
  *   ...               zeros, then a CRC32C that ends at a multiple of 512
- *   block       512   21 slots, 4 zeros, masked CRC32C
+ *   block       512   21 slots, CRC32C of all slots so far, masked CRC32C
  *   ...
  * </pre>
  */
@@ -79,12 +79,15 @@ public final class TableFile {
         int length = header.shape().slots() * TableShape.SLOT;
         byte[] piece = new byte[(int) Math.min(WRITE_LENGTH, (long) SavedTable.blockCount(header.shape()) * BLOCK)];
         long position = encoded.length;
+        CRC32C allSlots = new CRC32C(); // lets the last block identify the whole file in a checkpoint
         for (int done = 0; done < length; ) {
             int at = 0;
             for (; at < piece.length && done < length; at += BLOCK) {
                 int payload = Math.min(PAYLOAD, length - done);
                 slots.get(done, piece, at, payload);
                 Arrays.fill(piece, at + payload, at + PAYLOAD, (byte) 0);
+                allSlots.update(piece, at, PAYLOAD);
+                INT.set(piece, at + PAYLOAD, (int) allSlots.getValue());
                 INT.set(piece, at + BLOCK - CHECKSUM, blockChecksum(piece, at, seed, position + at));
                 done += payload;
             }

@@ -169,6 +169,15 @@ class SpaceSizesTest {
     }
 
     @Test
+    void newExpiringKeyIsCountedByAWholeStoreThatWasCountedFirst() {
+        assertEquals(1000, store.range(null, null).count());
+        assertEquals(1000, table.size());
+        table.put(2000, "value", expiring(5000));
+        assertEquals(1001, store.range(null, null).count());
+        assertImmediateSize(1001);
+    }
+
+    @Test
     void smallSpaceWithAnExpiringKeyTakesLittleHeap() {
         var threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
         List<KeySpace> spaces =
