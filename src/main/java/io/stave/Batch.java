@@ -1,5 +1,6 @@
 package io.stave;
 
+import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -7,7 +8,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A set of puts and deletes that is applied atomically, optionally guarded by version conditions.
+ * A set of puts, deletes and drops that is applied atomically, optionally guarded by version conditions.
  *
  * <pre>{@code
  * BatchResult moved = store.apply(new Batch()
@@ -46,13 +47,15 @@ public final class Batch {
     private static final byte PUT = 1;
     private static final byte DELETE = 2;
     private static final byte REQUIRE = 3;
+    private static final byte DROP = 4;
 
     /** Size of the prefix common to all entries. */
     private static final int KIND_AND_KEY_LENGTH = 1 + 2;
 
     /**
      * Entries, packed up to each chunk's position: kind u8, key length u16; for a put, value length i32 and index into
-     * {@link #options} i32; for a condition, version i64; then key and value.
+     * {@link #options} i32; for a condition, version i64; for a drop, length of the upper bound i32, or -1; then key
+     * and value, or both bounds.
      */
     private final List<ByteBuffer> chunks = new ArrayList<>();
 
@@ -82,6 +85,17 @@ public final class Batch {
          * @param key the key, from position to limit
          */
         void delete(ByteBuffer key);
+
+        /**
+         * Visits a drop. The default throws, so that a visitor that predates drops does not lose one.
+         *
+         * @param from the inclusive lower bound, which may be empty
+         * @param to the exclusive upper bound, or null for none
+         * @since 0.8
+         */
+        default void dropRange(ByteBuffer from, @Nullable ByteBuffer to) {
+            throw new UnsupportedOperationException(getClass().getName() + " does not implement dropRange");
+        }
 
         /**
          * Visits a condition.
@@ -230,6 +244,78 @@ public final class Batch {
     }
 
     /**
+     * Adds a {@linkplain Stave#dropRange(byte[], byte[], WriteOptions) drop}, which also deletes the keys that this
+     * batch has put so far. It counts as one write. An empty range adds nothing.
+     *
+     * @param from the inclusive lower bound, or null for none
+     * @param to the exclusive upper bound, or null for none
+     * @return this batch
+     * @throws IllegalArgumentException if a bound is longer than a key may be, or the batch would exceed its size limit
+     * @since 0.8
+     */
+    public Batch dropRange(byte @Nullable [] from, byte @Nullable [] to) {
+        Bounds range = Bounds.toDrop(from, to);
+        if (!range.isEmpty()) {
+            int bounds = range.from().length + (to == null ? 0 : to.length);
+            long length = checkFits(RECORD_HEADER + 1L + bounds, "drop");
+            putHeader(chunkFor(Integer.BYTES + bounds), DROP, ByteBuffer.wrap(range.from()))
+                    .putInt(to == null ? -1 : to.length)
+                    .put(range.from())
+                    .put(to == null ? new byte[0] : to);
+            bytes += length;
+            count++;
+        }
+        return this;
+    }
+
+    /**
+     * Adds a drop of the keys that have a prefix, like {@link #dropRange(byte[], byte[])}.
+     *
+     * @since 0.8
+     */
+    public Batch dropPrefix(byte[] prefix) {
+        return dropRange(prefix, Bounds.endOfPrefix(prefix));
+    }
+
+    /**
+     * Adds a drop in a key space, like {@link #dropRange(byte[], byte[])}.
+     *
+     * @since 0.8
+     */
+    public Batch dropRange(KeySpace space, byte @Nullable [] from, byte @Nullable [] to) {
+        return dropRange(
+                storeKey(space, from == null ? new byte[0] : from),
+                space.reader().upperBound(to));
+    }
+
+    /**
+     * Adds a drop of the typed keys that {@link TypedStave#range} matches, like {@link #dropRange(byte[], byte[])}.
+     *
+     * @since 0.8
+     */
+    public <K> Batch dropRange(TypedStave<K, ?> typed, @Nullable K from, @Nullable K to) {
+        return dropRange(typed.space(), typed.encodeBound(from), typed.encodeBound(to));
+    }
+
+    /**
+     * Adds a drop of a whole key space, like {@link #dropRange(byte[], byte[])}.
+     *
+     * @since 0.8
+     */
+    public Batch drop(KeySpace space) {
+        return dropRange(space, null, null);
+    }
+
+    /**
+     * Adds a drop of a whole table, like {@link #dropRange(byte[], byte[])}.
+     *
+     * @since 0.8
+     */
+    public Batch drop(TypedStave<?, ?> typed) {
+        return drop(typed.space());
+    }
+
+    /**
      * Adds a condition: the batch is applied only if the key has the given version. All conditions are evaluated
      * atomically before any of the batch's writes, regardless of the order in which they were added. Evaluation blocks
      * other writes for about a microsecond per condition when the records are in memory.
@@ -299,7 +385,7 @@ public final class Batch {
         return store;
     }
 
-    /** {@return the number of puts and deletes} */
+    /** {@return the number of puts, deletes and drops} */
     public int count() {
         return count;
     }
@@ -357,6 +443,10 @@ public final class Batch {
                         visitor.put(next(entries, keyLength), next(entries, valueLength), how);
                     }
                     case DELETE -> visitor.delete(next(entries, keyLength));
+                    case DROP -> {
+                        int toLength = entries.getInt();
+                        visitor.dropRange(next(entries, keyLength), toLength < 0 ? null : next(entries, toLength));
+                    }
                     default -> {
                         long expectedVersion = entries.getLong();
                         visitor.require(next(entries, keyLength), expectedVersion);
@@ -378,7 +468,10 @@ public final class Batch {
         if (keyLength < 1 || keyLength > Stave.MAX_KEY_LENGTH) {
             throw new IllegalArgumentException("key must be 1 to " + Stave.MAX_KEY_LENGTH + " bytes, got " + keyLength);
         }
-        long length = RECORD_HEADER + keyLength + (long) more;
+        return checkFits(RECORD_HEADER + keyLength + (long) more, what);
+    }
+
+    private long checkFits(long length, String what) {
         if (bytes + length > Stave.MAX_BATCH_BYTES) {
             throw new IllegalArgumentException("batch would exceed " + Stave.MAX_BATCH_BYTES + " bytes: it holds "
                     + bytes + " and the " + what + " adds " + length);

@@ -359,6 +359,63 @@ public final class KeySpace implements KeySpaceReader {
         return store.deletePrefix(key(prefix), options);
     }
 
+    /**
+     * Atomically deletes the keys of this space between two bounds, and returns the version. See
+     * {@link Stave#dropRange(byte[], byte[], WriteOptions)}.
+     *
+     * @since 0.8
+     */
+    public long dropRange(byte @Nullable [] from, byte @Nullable [] to, WriteOptions options) {
+        return store.dropRange(reader.lowerBound(from), reader.upperBound(to), options);
+    }
+
+    /**
+     * The same with the default options.
+     *
+     * @since 0.8
+     */
+    public long dropRange(byte @Nullable [] from, byte @Nullable [] to) {
+        return dropRange(from, to, WriteOptions.defaults());
+    }
+
+    /**
+     * Atomically deletes the keys of this space that have a prefix, and returns the version. See
+     * {@link Stave#dropRange(byte[], byte[], WriteOptions)}.
+     *
+     * @since 0.8
+     */
+    public long dropPrefix(byte[] prefix, WriteOptions options) {
+        return store.dropPrefix(key(prefix), options);
+    }
+
+    /**
+     * The same with the default options.
+     *
+     * @since 0.8
+     */
+    public long dropPrefix(byte[] prefix) {
+        return dropPrefix(prefix, WriteOptions.defaults());
+    }
+
+    /**
+     * Atomically deletes all keys of this space, and returns the version. The space stays usable. See
+     * {@link Stave#dropRange(byte[], byte[], WriteOptions)}.
+     *
+     * @since 0.8
+     */
+    public long drop(WriteOptions options) {
+        return dropRange(null, null, options);
+    }
+
+    /**
+     * The same with the default options.
+     *
+     * @since 0.8
+     */
+    public long drop() {
+        return drop(WriteOptions.defaults());
+    }
+
     /** Deletes all keys of this space, like {@link Stave#deletePrefix(byte[])}. */
     public void clear() {
         long unused = deletePrefix(new byte[0]);

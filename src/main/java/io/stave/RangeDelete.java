@@ -2,7 +2,7 @@ package io.stave;
 
 import org.jspecify.annotations.Nullable;
 
-/** Implements {@link Stave#deleteRange(byte[], byte[], WriteOptions)} as a series of batches. */
+/** Implements {@link Stave#deleteRange(byte[], byte[], WriteOptions)} as a series of batches, and a drop as one. */
 final class RangeDelete {
 
     /** Size of each batch, small enough that other writers are barely delayed. */
@@ -14,10 +14,6 @@ final class RangeDelete {
 
     /** Returns the number of keys deleted. Only the last batch is synced, which also makes the earlier ones durable. */
     static long run(Stave store, Range range, WriteOptions options) {
-        Durability durability = options.durability();
-        WriteOptions last = durability == null
-                ? WriteOptions.defaults()
-                : WriteOptions.defaults().durability(durability);
         long deleted = 0;
         Batch batch = new Batch();
         try (Range.Cursor<byte[]> keys = range.keys()) {
@@ -30,8 +26,21 @@ final class RangeDelete {
                 deleted++;
             }
         }
-        store.apply(batch, last);
+        store.apply(batch, withoutExpiry(options));
         return deleted;
+    }
+
+    static long drop(Stave store, byte @Nullable [] from, byte @Nullable [] to, WriteOptions options) {
+        BatchResult result = store.apply(new Batch().dropRange(from, to), withoutExpiry(options));
+        return result.count() == 0 ? Stave.NO_VERSION : result.version(0);
+    }
+
+    /** Deletes ignore an expiry, and batches reject one. */
+    private static WriteOptions withoutExpiry(WriteOptions options) {
+        Durability durability = options.durability();
+        return durability == null
+                ? WriteOptions.defaults()
+                : WriteOptions.defaults().durability(durability);
     }
 
     /** A corrupt value is deleted like any other, provided its key is known. */

@@ -13,7 +13,7 @@ import java.util.Objects;
  *
  * @param time when the statistics were collected, by the system clock
  * @param uptimeNanos how long the store has been open, in nanoseconds
- * @param keys the number of keys, including expired ones that have not been swept yet
+ * @param keys the number of keys, including expired and dropped ones that have not been removed yet
  * @param lastVersion the highest version assigned so far, or {@link Stave#NO_VERSION}
  * @param space disk usage of the segments
  * @param blobs disk usage of the blobs
@@ -28,6 +28,8 @@ import java.util.Objects;
  * @param rangeIndex memory usage of the range index; since 0.7
  * @param sizes the key spaces whose size is cached; since 0.8
  * @param transactions counters of transactions and updates; since 0.8
+ * @param unfinishedDrops the {@linkplain Stave#dropRange(byte[], byte[]) drops} whose keys are still being removed in
+ *     the background; since 0.8
  * @since 0.1
  */
 public record Stats(
@@ -47,7 +49,8 @@ public record Stats(
         RecoveryReport recovery,
         RangeIndex rangeIndex,
         Sizes sizes,
-        Transactions transactions) {
+        Transactions transactions,
+        int unfinishedDrops) {
 
     /** Rejects null components and makes an immutable copy of the list. */
     public Stats {
@@ -67,7 +70,7 @@ public record Stats(
         Objects.requireNonNull(transactions, "transactions");
     }
 
-    /** Creates the statistics of a store without cached sizes and transactions. */
+    /** Creates the statistics of a store without cached sizes, transactions and drops. */
     public Stats(
             Instant time,
             long uptimeNanos,
@@ -101,7 +104,8 @@ public record Stats(
                 recovery,
                 rangeIndex,
                 new Sizes(0, 0),
-                new Transactions(0, 0, 0, 0, 0, 0));
+                new Transactions(0, 0, 0, 0, 0, 0),
+                0);
     }
 
     /** Creates the statistics of a store without a range index. */

@@ -5,6 +5,7 @@ import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.transaction.OpenTransaction;
 import io.stave.engine.transaction.RetryLoop;
 import io.stave.engine.transaction.TransactionAttempt;
+import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -354,8 +355,8 @@ public interface Stave extends StaveReader {
      * deleted. On return, every key that existed at the start is gone, as durably as after a single delete with these
      * options and at the cost of one fsync. If the call throws, retry it.
      *
-     * <p>To delete the keys atomically, use {@link TransactionTable#deleteRange}, which has room for a million 40-byte
-     * keys.
+     * <p>{@link #dropRange(byte[], byte[], WriteOptions)} is atomic and takes constant time, but changes the format of
+     * the store.
      *
      * @param from the inclusive lower bound, or null for none
      * @param to the exclusive upper bound, or null for none
@@ -395,6 +396,62 @@ public interface Stave extends StaveReader {
      */
     default long deletePrefix(byte[] prefix) {
         return deletePrefix(prefix, WriteOptions.defaults());
+    }
+
+    /**
+     * Atomically deletes all keys between two bounds, in a time that does not depend on their number. It is one write,
+     * as durable as any other. Later puts in the range survive, and older snapshots keep their keys. For conflicts, it
+     * writes every key in the range.
+     *
+     * <p>The keys' memory and disk space are freed in the background, but not while an older snapshot or transaction
+     * handle is open. The call waits while 1,024 drops, or 256 KiB of their bounds, are unfinished. From half of that
+     * on, they are finished in spite of snapshots, which then track their keys like deleted ones.
+     *
+     * <p>If the store {@linkplain Options#keepChanges(java.time.Duration) keeps changes}, its change feed delivers a
+     * delete for each key when the drop is finished. Otherwise, and on a nearly full disk, consumers from before the
+     * drop get a {@link ChangesLostException}.
+     *
+     * <p><b>After its first drop, releases before 0.8 refuse the store</b> with {@link FormatVersionException}.
+     *
+     * @param from the inclusive lower bound, or null for none
+     * @param to the exclusive upper bound, or null for none
+     * @param options options for this write
+     * @return the version of this write, or {@link #NO_VERSION} if {@code from} is not below {@code to}
+     * @throws IllegalArgumentException if a bound is longer than a key may be
+     * @since 0.8
+     */
+    default long dropRange(byte @Nullable [] from, byte @Nullable [] to, WriteOptions options) {
+        return RangeDelete.drop(this, from, to, options);
+    }
+
+    /**
+     * Calls {@link #dropRange(byte[], byte[], WriteOptions)} with the default options.
+     *
+     * @since 0.8
+     */
+    default long dropRange(byte @Nullable [] from, byte @Nullable [] to) {
+        return dropRange(from, to, WriteOptions.defaults());
+    }
+
+    /**
+     * Drops all keys that have a prefix, like {@link #dropRange(byte[], byte[], WriteOptions)}.
+     *
+     * @param prefix the prefix; empty for all keys
+     * @param options options for this write
+     * @return the version of this write
+     * @since 0.8
+     */
+    default long dropPrefix(byte[] prefix, WriteOptions options) {
+        return dropRange(prefix, Bounds.endOfPrefix(prefix), options);
+    }
+
+    /**
+     * Calls {@link #dropPrefix(byte[], WriteOptions)} with the default options.
+     *
+     * @since 0.8
+     */
+    default long dropPrefix(byte[] prefix) {
+        return dropPrefix(prefix, WriteOptions.defaults());
     }
 
     // ------------------------------------------------------------------------------------------------- updates
@@ -554,8 +611,8 @@ public interface Stave extends StaveReader {
         return RetryLoop.transaction(
                 this,
                 options,
-                attempt -> function.apply(
-                        new Transaction(this, attempt, attempt::write, attempt::deleteRange, attempt::hasPassed)));
+                attempt -> function.apply(new Transaction(
+                        this, attempt, attempt::write, attempt::deleteRange, attempt::dropRange, attempt::hasPassed)));
     }
 
     /**
@@ -616,7 +673,8 @@ public interface Stave extends StaveReader {
         OpenTransaction open = OpenTransaction.begin(this, Objects.requireNonNull(isolation, "isolation"));
         TransactionAttempt attempt = open.attempt();
         return new TransactionHandle(
-                new Transaction(this, attempt, attempt::write, attempt::deleteRange, attempt::hasPassed),
+                new Transaction(
+                        this, attempt, attempt::write, attempt::deleteRange, attempt::dropRange, attempt::hasPassed),
                 open::commit,
                 open::rollback,
                 open::isOpen);

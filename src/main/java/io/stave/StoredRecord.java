@@ -19,7 +19,7 @@ public interface StoredRecord {
         LIVE,
         /** The latest record of its key, but expired, so the key is absent. */
         EXPIRED,
-        /** Superseded by a newer record of its key. A merge will reclaim it. */
+        /** Superseded by a newer record of its key, or by a drop. A merge will reclaim it. */
         DEAD,
         /** A tombstone, which hides older records of its key. */
         TOMBSTONE

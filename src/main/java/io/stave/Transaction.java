@@ -1,5 +1,6 @@
 package io.stave;
 
+import io.stave.internal.Bounds;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.function.Predicate;
@@ -102,13 +103,26 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
         long deleteRange(byte @Nullable [] from, byte @Nullable [] to);
     }
 
+    /** Buffers a drop. */
+    interface Drops {
+        void dropRange(byte @Nullable [] from, byte @Nullable [] to);
+    }
+
     private final Stave store;
     private final ReadView reads;
     private final Writes writes;
     private final RangeDeletes rangeDeletes;
+    private final Drops drops;
     private final Predicate<Instant> passed;
 
-    Transaction(Stave store, ReadView reads, Writes writes, RangeDeletes rangeDeletes, Predicate<Instant> passed) {
+    Transaction(
+            Stave store,
+            ReadView reads,
+            Writes writes,
+            RangeDeletes rangeDeletes,
+            Drops drops,
+            Predicate<Instant> passed) {
+        this.drops = drops;
         this.passed = passed;
         this.store = store;
         this.reads = reads;
@@ -117,7 +131,7 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
     }
 
     Transaction(Transaction other) {
-        this(other.store, other.reads, other.writes, other.rangeDeletes, other.passed);
+        this(other.store, other.reads, other.writes, other.rangeDeletes, other.drops, other.passed);
     }
 
     /**
@@ -333,6 +347,37 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
         long sum = Math.addExact(value == null ? 0 : codec.decode(value), by);
         put(key, codec.encode(sum), options);
         return sum;
+    }
+
+    /**
+     * {@linkplain Stave#dropRange(byte[], byte[], WriteOptions) Drops} the keys between two bounds at the commit,
+     * including those that this transaction has put so far. Its later reads do not see them. This reads nothing, and
+     * counts as one write toward the size limit.
+     *
+     * @param from the inclusive lower bound, or null for none
+     * @param to the exclusive upper bound, or null for none
+     * @since 0.8
+     */
+    public void dropRange(byte @Nullable [] from, byte @Nullable [] to) {
+        drops.dropRange(from, to);
+    }
+
+    /**
+     * Drops the keys that have a prefix, like {@link #dropRange}.
+     *
+     * @since 0.8
+     */
+    public void dropPrefix(byte[] prefix) {
+        dropRange(prefix, Bounds.endOfPrefix(prefix));
+    }
+
+    /**
+     * Drops all keys of a key space, like {@link #dropRange}.
+     *
+     * @since 0.8
+     */
+    public void drop(KeySpace space) {
+        dropPrefix(storeKey(space, new byte[0]));
     }
 
     long deleteRange(byte @Nullable [] from, byte @Nullable [] to) {

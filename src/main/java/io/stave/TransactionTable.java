@@ -222,6 +222,52 @@ public final class TransactionTable<K, V> implements TypedReader<K, V> {
         long unused = deleteRange(null, null);
     }
 
+    /**
+     * Drops the keys that {@link #range} matches, without reading them; see {@link Transaction#dropRange}.
+     *
+     * @since 0.8
+     */
+    public void dropRange(@Nullable K from, @Nullable K to) {
+        PrefixedReader space = table.space().reader();
+        tx.dropRange(space.lowerBound(table.encodeBound(from)), space.upperBound(table.encodeBound(to)));
+    }
+
+    /**
+     * Drops the keys that {@link #prefix(Object)} matches, like {@link #dropRange}.
+     *
+     * @since 0.8
+     */
+    public void dropPrefix(K prefix) {
+        tx.dropPrefix(storeKey(prefix));
+    }
+
+    /**
+     * Drops the keys that {@link #prefix(Object, Codec)} matches, like {@link #dropRange}.
+     *
+     * @since 0.8
+     */
+    public <P> void dropPrefix(P prefix, Codec<P> codec) {
+        tx.dropPrefix(table.space().key(table.reader().encodePrefix(prefix, codec)));
+    }
+
+    /**
+     * Drops the keys that {@link #prefix(Object, Codec, Object, Codec)} matches, like {@link #dropRange}.
+     *
+     * @since 0.8
+     */
+    public <A, B> void dropPrefix(A first, Codec<A> firstCodec, B second, Codec<B> secondCodec) {
+        tx.dropPrefix(table.space().key(table.reader().encodePrefix(first, firstCodec, second, secondCodec)));
+    }
+
+    /**
+     * Drops all keys, like {@link #dropRange}.
+     *
+     * @since 0.8
+     */
+    public void drop() {
+        dropRange(null, null);
+    }
+
     private long deleteEncodedPrefix(byte[] prefix) {
         return deleteBetween(prefix, Bounds.endOfPrefix(prefix));
     }

@@ -353,6 +353,98 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
     }
 
     /**
+     * Atomically deletes the keys that {@link #range} matches, and returns the version. See
+     * {@link Stave#dropRange(byte[], byte[], WriteOptions)}.
+     *
+     * @since 0.8
+     */
+    public long dropRange(@Nullable K from, @Nullable K to, WriteOptions options) {
+        return space.dropRange(encodeBound(from), encodeBound(to), options);
+    }
+
+    /**
+     * The same with the default options.
+     *
+     * @since 0.8
+     */
+    public long dropRange(@Nullable K from, @Nullable K to) {
+        return dropRange(from, to, WriteOptions.defaults());
+    }
+
+    /**
+     * Drops the keys that {@link #prefix(Object)} matches, like {@link #dropRange(Object, Object)}.
+     *
+     * @since 0.8
+     */
+    public long dropPrefix(K prefix, WriteOptions options) {
+        return space.dropPrefix(keys.encode(prefix), options);
+    }
+
+    /**
+     * The same with the default options.
+     *
+     * @since 0.8
+     */
+    public long dropPrefix(K prefix) {
+        return dropPrefix(prefix, WriteOptions.defaults());
+    }
+
+    /**
+     * Drops the keys that {@link #prefix(Object, Codec)} matches, like {@link #dropRange(Object, Object)}.
+     *
+     * @since 0.8
+     */
+    public <P> long dropPrefix(P prefix, Codec<P> codec, WriteOptions options) {
+        return space.dropPrefix(reader.encodePrefix(prefix, codec), options);
+    }
+
+    /**
+     * The same with the default options.
+     *
+     * @since 0.8
+     */
+    public <P> long dropPrefix(P prefix, Codec<P> codec) {
+        return dropPrefix(prefix, codec, WriteOptions.defaults());
+    }
+
+    /**
+     * Drops the keys that {@link #prefix(Object, Codec, Object, Codec)} matches, like {@link #dropRange(Object,
+     * Object)}.
+     *
+     * @since 0.8
+     */
+    public <A, B> long dropPrefix(A first, Codec<A> firstCodec, B second, Codec<B> secondCodec, WriteOptions options) {
+        return space.dropPrefix(reader.encodePrefix(first, firstCodec, second, secondCodec), options);
+    }
+
+    /**
+     * The same with the default options.
+     *
+     * @since 0.8
+     */
+    public <A, B> long dropPrefix(A first, Codec<A> firstCodec, B second, Codec<B> secondCodec) {
+        return dropPrefix(first, firstCodec, second, secondCodec, WriteOptions.defaults());
+    }
+
+    /**
+     * Drops all keys, like {@link #dropRange(Object, Object)}. The table stays usable.
+     *
+     * @since 0.8
+     */
+    public long drop(WriteOptions options) {
+        return space.drop(options);
+    }
+
+    /**
+     * The same with the default options.
+     *
+     * @since 0.8
+     */
+    public long drop() {
+        return drop(WriteOptions.defaults());
+    }
+
+    /**
      * {@return the number of keys} Only the first call scans them; see {@link KeySpace#size()}.
      *
      * @since 0.6

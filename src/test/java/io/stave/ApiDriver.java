@@ -74,6 +74,7 @@ final class ApiDriver {
             "Stave.resumeUpload",
             "TypedRange.between",
             "TypedStave.deletePrefix",
+            "TypedStave.dropPrefix",
             "TypedStave.increment",
             "TypedStave.prefix");
 

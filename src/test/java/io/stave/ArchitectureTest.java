@@ -50,7 +50,8 @@ import org.junit.jupiter.api.Test;
  * </pre>
  *
  * API, engine and cli share the value types in {@code internal}, which use no other layer. API, adapters, engine and
- * those types make up the library jar. The crash test kit uses only the API, and nothing uses it.
+ * those types make up the library jar. The crash test kit uses only the API, except for its {@code Recorder}, and
+ * nothing uses it.
  */
 @Tag("checks")
 class ArchitectureTest {
@@ -101,13 +102,13 @@ class ArchitectureTest {
         layers = layers.whereLayer("crashtest").mayOnlyAccessLayers("API");
         layers = layers.whereLayer("crashtest").mayNotBeAccessedByAnyLayer();
         // The recorder runs only in child JVMs, which have the engine on their class path.
-        layers = layers.ignoreDependency(nameMatching("io\\.stave\\.crashtest\\.Recorder"), ENGINE);
+        layers = layers.ignoreDependency(nameMatching("io\\.stave\\.crashtest\\.Recorder"), ENGINE.or(INTERNAL));
         layers.ensureAllClassesAreContainedInArchitecture().check(classes);
 
         forbid(API.and(not(STAVE)), ENGINE);
     }
 
-    /** The one exception is {@code Stave.open}, which creates the engine. */
+    /** The one exception is {@code Stave}, which creates the engine and its transactions. */
     @Test
     void packagesHaveNoCycles() {
         slices().matching("io.(**)")
@@ -117,15 +118,22 @@ class ArchitectureTest {
                 .check(classes);
     }
 
-    /** Only the classes that wire a store, its statistics and its transactions know what is built on the core. */
+    /**
+     * Only the classes that wire a store, its statistics, transactions and the purge of drops know what is built on the
+     * core.
+     */
     @Test
     void coreDependsOnNoQuery() {
         var builtOnTheCore = resideInAnyPackage(
-                "io.stave.engine", "io.stave.engine.query..", "io.stave.engine.transaction", "io.stave.engine.stats");
+                "io.stave.engine",
+                "io.stave.engine.query..",
+                "io.stave.engine.transaction",
+                "io.stave.engine.drop",
+                "io.stave.engine.stats");
         var coreParts = belongToAnyOf(Storage.class, WritePath.class, Maintenance.class);
         forbid(
                 ENGINE.and(not(builtOnTheCore)).or(coreParts),
-                resideInAnyPackage("io.stave.engine.query..", "io.stave.engine.transaction"));
+                resideInAnyPackage("io.stave.engine.query..", "io.stave.engine.transaction", "io.stave.engine.drop"));
     }
 
     /** Any other lock would escape the check of the lock order. */

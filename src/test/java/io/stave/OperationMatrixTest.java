@@ -48,6 +48,9 @@ class OperationMatrixTest {
             "setExpiry",
             "deleteRange",
             "deletePrefix",
+            "dropRange",
+            "dropPrefix",
+            "drop",
             "clear",
             "openWriter",
             "putStream",
@@ -70,7 +73,7 @@ class OperationMatrixTest {
             "applyAsync takes a batch, which accepts key spaces and typed tables",
             List.of("KeySpace.putAsync", "TypedStave.putAsync"),
             "too easy to call by mistake; deleteRange(null, null) does it",
-            List.of("Stave.clear"));
+            List.of("Stave.clear", "Stave.drop"));
 
     private static final WriteOptions SYNC = WriteOptions.defaults().durability(Durability.SYNC);
     private static final byte[] KEY = Codec.STRING.encode("a");
@@ -136,6 +139,13 @@ class OperationMatrixTest {
                 Named.of("expiry", space -> space.setExpiry(KEY, Instant.EPOCH, SYNC)),
                 Named.of("range", space -> space.deleteRange(KEY, null, SYNC)),
                 Named.of("prefix", space -> space.deletePrefix(KEY, SYNC)),
+                Named.of("drop", space -> space.drop(SYNC)),
+                Named.of("drop a range", space -> space.dropRange(KEY, null, SYNC)),
+                Named.of("drop a prefix", space -> space.dropPrefix(KEY, SYNC)),
+                Named.of("typed drop", space -> table(space).drop(SYNC)),
+                Named.of("typed drop of a range", space -> table(space).dropRange(null, "b", SYNC)),
+                Named.of("typed drop of a prefix", space -> table(space).dropPrefix("a", SYNC)),
+                Named.of("typed drop of a component", space -> table(space).dropPrefix("a", Codec.STRING, SYNC)),
                 Named.of("clear", space -> space.clear(SYNC)),
                 Named.of("typed", space -> table(space).delete("a", SYNC)),
                 Named.of("typed by version", space -> table(space)

@@ -8,6 +8,7 @@ import io.stave.cli.commands.RestoreCommand;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.data.ChangesCommand;
 import io.stave.cli.data.DeleteCommand;
+import io.stave.cli.data.DropCommand;
 import io.stave.cli.data.ExportCommand;
 import io.stave.cli.data.GetCommand;
 import io.stave.cli.data.ImportCommand;
@@ -89,6 +90,7 @@ public final class Main implements Runnable {
         COMMANDS.put("get", GetCommand.class);
         COMMANDS.put("put", PutCommand.class);
         COMMANDS.put("delete", DeleteCommand.class);
+        COMMANDS.put("drop", DropCommand.class);
         COMMANDS.put("scan", ScanCommand.class);
         COMMANDS.put("changes", ChangesCommand.class);
         COMMANDS.put("export", ExportCommand.class);

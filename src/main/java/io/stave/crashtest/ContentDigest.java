@@ -5,8 +5,11 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.HashMap;
+import java.util.Arrays;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A digest of a store's keys and values that does not depend on the order in which they were written. It covers whether
@@ -17,7 +20,7 @@ final class ContentDigest {
     private static final int BUFFER_BYTES = 64 * 1024;
 
     private final MessageDigest hash;
-    private final Map<Long, Long> entries = new HashMap<>();
+    private final NavigableMap<byte[], Long> entries = new TreeMap<>(Arrays::compareUnsigned);
     private long sum;
 
     ContentDigest() {
@@ -29,23 +32,30 @@ final class ContentDigest {
     }
 
     void put(byte[] key, boolean expires, byte[] value) {
-        long id = begin(key, expires);
+        begin(key, expires);
         hash.update(value);
-        end(id);
+        end(key);
     }
 
     /** Reads a value of the given length from a stream. */
     void put(byte[] key, boolean expires, InputStream value, long length) throws IOException {
-        long id = begin(key, expires);
+        begin(key, expires);
         for (long left = length; left > 0; left -= BUFFER_BYTES) {
             hash.update(value.readNBytes((int) Math.min(left, BUFFER_BYTES)));
         }
-        end(id);
+        end(key);
     }
 
     void delete(byte[] key) {
-        Long old = entries.remove(id(key));
+        Long old = entries.remove(key);
         sum -= old == null ? 0 : old;
+    }
+
+    /** Deletes the keys from {@code from} on that are below {@code to}, or all of those if it is null. */
+    void drop(byte[] from, byte @Nullable [] to) {
+        Map<byte[], Long> dropped = to == null ? entries.tailMap(from) : entries.subMap(from, to);
+        dropped.values().forEach(old -> sum -= old);
+        dropped.clear();
     }
 
     /** The digest, which is 0 for an empty store. */
@@ -53,18 +63,17 @@ final class ContentDigest {
         return sum;
     }
 
-    private long begin(byte[] key, boolean expires) {
+    private void begin(byte[] key, boolean expires) {
         long id = id(key);
         hash.update(ByteBuffer.allocate(Long.BYTES + 1)
                 .putLong(id)
                 .put((byte) (expires ? 1 : 0))
                 .flip());
-        return id;
     }
 
-    private void end(long id) {
+    private void end(byte[] key) {
         long entry = ByteBuffer.wrap(hash.digest()).getLong();
-        Long old = entries.put(id, entry);
+        Long old = entries.put(key, entry);
         sum += entry - (old == null ? 0 : old);
     }
 

@@ -16,6 +16,7 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.segments.SegmentAppender;
+import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -155,7 +156,13 @@ final class Recorder {
     private synchronized Set<Thread> record(GroupRecords group, SegmentAppender appender)
             throws IOException, InterruptedException {
         Set<Thread> callers = new HashSet<>();
+        Map<Integer, Bounds> drops = new HashMap<>();
+        group.dropped().forEach(drop -> drops.put(drop.index(), drop.range()));
         for (int first = 0; first < group.count(); ) {
+            if (!group.changesKey(first) && !drops.containsKey(first)) {
+                first++; // the store finishes a drop, which changes no contents
+                continue;
+            }
             if (!killAt.powerCut() && writes.size() == killAt.writes()) {
                 killBefore(group, first, appender);
             }
@@ -163,7 +170,13 @@ final class Recorder {
             Request request = Objects.requireNonNull(queued.remove(sequence), "the write was not seen to begin");
             int last = first + request.records - 1;
             for (int i = first; i <= last; i++) {
-                apply(group, i, sequence);
+                Bounds dropped = drops.get(i);
+                if (dropped == null) {
+                    apply(group, i, sequence);
+                } else {
+                    contents.drop(dropped.from(), dropped.to());
+                    blobKeys.removeIf(key -> dropped.contains(key.array()));
+                }
             }
             writes.add(new Recording.Write(
                     request.site,

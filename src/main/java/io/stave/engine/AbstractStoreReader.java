@@ -16,7 +16,6 @@ import io.stave.engine.read.PointReads;
 import io.stave.engine.read.ReadAhead;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.spi.NonBlockingReads;
-import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -188,10 +187,6 @@ abstract class AbstractStoreReader implements StaveReader, NonBlockingReads.Sour
         Range range = StoreRange.of(this::keys, prefix);
         keys.ensureOpen();
         return range;
-    }
-
-    final StoreRange range(Bounds bounds) {
-        return new StoreRange(this::keys, bounds);
     }
 
     /** Ends the background work of range scans. Called before the store closes its directory. */

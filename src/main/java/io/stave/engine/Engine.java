@@ -80,11 +80,12 @@ public final class Engine extends AbstractStoreReader
                 components.storage.reads,
                 components.storage.clock,
                 components.events,
-                this::range,
+                components.queries.keys(),
                 components.queries::transactionSnapshot,
                 components.storage.publication::published,
                 this::submit,
                 components.writes.blobs::isBlobLength,
+                components.purger,
                 new TurnQueue(components.settings.clock(), components.storage.counters.transactions));
     }
 
@@ -320,7 +321,8 @@ public final class Engine extends AbstractStoreReader
         if (batch.store() instanceof Engine owner && !owner.equals(this)) {
             throw new IllegalArgumentException("the batch uses key spaces of another store");
         }
-        return WriteRequest.of(batch, components.storage.reads, components.storage.clock, durability(writeOptions));
+        return WriteRequest.of(
+                batch, components.storage.reads, components.storage.clock, durability(writeOptions), components.purger);
     }
 
     @Override

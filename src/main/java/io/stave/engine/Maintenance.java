@@ -13,6 +13,7 @@ import io.stave.engine.merge.InputDeleter;
 import io.stave.engine.merge.MergeInputs;
 import io.stave.engine.merge.Merger;
 import io.stave.engine.merge.Sweeper;
+import io.stave.engine.merge.UnfinishedDrops;
 import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.Segment;
@@ -40,7 +41,7 @@ public final class Maintenance {
     private final WritePath writes;
     private final AtomicLong sealsAndSweeps = new AtomicLong();
 
-    Maintenance(Storage storage, WritePath writes, Options options, Reclaimer reclaimer) {
+    Maintenance(Storage storage, WritePath writes, Options options, Reclaimer reclaimer, UnfinishedDrops drops) {
         this.storage = storage;
         this.writes = writes;
         EngineContext engine = storage.engine;
@@ -76,7 +77,8 @@ public final class Maintenance {
                 deleter,
                 inputs,
                 sweeper,
-                writes.controller);
+                writes.controller,
+                drops);
         this.backgroundMerge = new BackgroundMerge(
                 engine,
                 options,
@@ -84,7 +86,7 @@ public final class Maintenance {
                 inputs,
                 writes.controller,
                 () -> Math.min(sweep(), compression.recheckNanos()));
-        this.catchUp = new CatchUp(engine, load::await, backgroundMerge, writes.sealer, imageSaver);
+        this.catchUp = new CatchUp(engine, load::await, backgroundMerge, writes.sealer, imageSaver, drops);
     }
 
     /** Removes expired keys, and returns the delay until the next sweep in nanoseconds. */

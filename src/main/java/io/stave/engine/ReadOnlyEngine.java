@@ -19,6 +19,7 @@ import io.stave.engine.query.range.LiveKeys;
 import io.stave.engine.query.range.SortedViews;
 import io.stave.engine.query.range.Timeline;
 import io.stave.engine.readonly.SecondaryStore;
+import io.stave.engine.segments.Drops;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -107,6 +108,11 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
         } catch (IOException e) {
             throw failed("walking over", path, e);
         }
+    }
+
+    /** The unfinished drops of the current view. */
+    public Drops drops() {
+        return store.reads.drops();
     }
 
     @Override

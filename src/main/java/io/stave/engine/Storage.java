@@ -19,6 +19,7 @@ import io.stave.engine.read.ReadPath;
 import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.recovery.Recovery;
 import io.stave.engine.segments.ChangeRetention;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.HintBuilder;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
@@ -70,7 +71,7 @@ public final class Storage {
                 context.errorHandler(),
                 recovered.manifest(),
                 recovered.nextSegmentId(),
-                () -> reserve.shrinkForManifest(segments.list().size() + 1),
+                () -> makeRoomForManifest(reserve),
                 new ChangeRetention(
                         options.keepChanges(), clock, recovered.manifest().retention(), lastSequence));
         manifestEditor.beginEpoch(
@@ -80,6 +81,14 @@ public final class Storage {
         this.reading = new ReadContext(
                 directory, recovered.hash(), keydir, segments, context.epoch(), clock, events, blobFiles);
         this.reads = new ReadPath(reading, counters);
+        if (manifestEditor.allowsDrops()) {
+            reads.publish(
+                    null,
+                    Drops.of(
+                            recovered.manifest().unfinishedDrops(),
+                            recovered.manifest().lastSealedSequence()));
+            manifestEditor.retention().dropping(reads.drops().lastSilent());
+        }
         this.engine = new EngineContext(
                 directory,
                 manifestEditor,
@@ -107,6 +116,11 @@ public final class Storage {
         return settings.inline()
                 ? (generation << 48) ^ clock.now()
                 : ThreadLocalRandom.current().nextLong() ^ System.nanoTime();
+    }
+
+    private boolean makeRoomForManifest(Reserve reserve) {
+        return reserve.shrinkForManifest(
+                segments.list().size() + 1, reads.drops().bytes());
     }
 
     /** Changes with every get and write. */

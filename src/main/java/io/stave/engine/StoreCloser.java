@@ -105,6 +105,7 @@ public final class StoreCloser {
         components.storage.load.cancel();
         components.writes.blobs.close();
         components.maintenance.checkpoints.close();
+        components.purger.close();
         components.maintenance.sweeper.close();
         components.maintenance.merger.close();
         components.maintenance.backgroundMerge.close();

@@ -10,6 +10,7 @@ import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
 import io.stave.engine.disk.Reserve;
+import io.stave.engine.drop.Purger;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.query.Queries;
 import io.stave.engine.recovery.Recovery;
@@ -30,7 +31,8 @@ import java.util.function.LongSupplier;
  * </pre>
  *
  * Storage, the write path and maintenance are the Bitcask core. They know the queries only as a
- * {@link io.stave.engine.write.PublicationListener}. Change feeds and statistics only observe the other parts.
+ * {@link io.stave.engine.write.PublicationListener}. The {@link Purger} finishes drops, for which it scans and writes.
+ * Change feeds and statistics only observe the other parts.
  */
 public final class StoreComponents {
 
@@ -38,6 +40,7 @@ public final class StoreComponents {
     public final WritePath writes;
     public final Maintenance maintenance;
     final Queries queries;
+    final Purger purger;
     final StoreChanges.Store changes;
 
     final StoreDirectory directory;
@@ -69,7 +72,7 @@ public final class StoreComponents {
         this.reclaimer = context.reclaimer();
         this.keydirHandle = context.keydirHandle();
 
-        this.storage = new Storage(context, reserve, recovered, this::onDiskFull);
+        this.storage = new Storage(context, reserve, recovered, this::wakeMerges);
         this.queries = new Queries(
                 storage.engine,
                 storage.reading,
@@ -78,7 +81,9 @@ public final class StoreComponents {
                 reclaimer,
                 options.snapshotBytes());
         this.writes = new WritePath(storage, options, queries, this::onSegmentSealed, this::onGarbage);
-        this.maintenance = new Maintenance(storage, writes, options, reclaimer);
+        this.purger =
+                new Purger(storage.engine, queries, writes.queue, writes.keydirUpdater, storage.load, this::wakeMerges);
+        this.maintenance = new Maintenance(storage, writes, options, reclaimer, purger);
         this.changes = changeFeeds(storage.publication::published);
 
         this.report = new StatsReport(storage.counters, storage.load::report, storage.space.links()::bytes);
@@ -111,7 +116,7 @@ public final class StoreComponents {
     // These callbacks use a part that is created after their callers. So no constructor may call them or wake a worker:
     // StoreOpener starts the work.
 
-    private void onDiskFull() {
+    private void wakeMerges() {
         maintenance.backgroundMerge.wake();
     }
 
@@ -121,6 +126,7 @@ public final class StoreComponents {
 
     private void onGarbage(long bytes) {
         maintenance.addGarbage(bytes);
+        purger.wakeIfNeeded();
     }
 
     /** Changes with every read, write, seal and sweep, and continuously during a merge or snapshot. */
@@ -143,7 +149,8 @@ public final class StoreComponents {
                 writes.queue,
                 maintenance.merger,
                 queries,
-                writes.controller);
+                writes.controller,
+                storage.reads.drops());
     }
 
     StoreHealth health() {

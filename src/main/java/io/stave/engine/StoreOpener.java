@@ -119,6 +119,7 @@ public final class StoreOpener {
         if (!deferred) {
             components.maintenance.backgroundMerge.start();
         }
+        components.purger.wakeIfNeeded();
         components.housekeeping.execute(StoreLog::prepare);
         if (undecided || options.compression() != null) { // compression may not be ready yet
             components.maintenance.backgroundMerge.wakeToSweep();

@@ -15,9 +15,22 @@ public record Bounds(byte[] from, byte @Nullable [] to, boolean descending) {
 
     private static final byte[] MIN_KEY = {};
 
+    /** The same as for a key. */
+    private static final int MAX_STORED_LENGTH = 65_535;
+
     /** The keys from {@code from}, inclusive, to {@code to}, exclusive. Null means unbounded. */
     public static Bounds between(byte @Nullable [] from, byte @Nullable [] to) {
         return new Bounds(from == null ? MIN_KEY : from.clone(), to == null ? null : to.clone(), false);
+    }
+
+    /** Like {@link #between}, for bounds that are to be stored. */
+    public static Bounds toDrop(byte @Nullable [] from, byte @Nullable [] to) {
+        int longest = Math.max(from == null ? 0 : from.length, to == null ? 0 : to.length);
+        if (longest > MAX_STORED_LENGTH) {
+            throw new IllegalArgumentException(
+                    "a bound of a drop must be at most " + MAX_STORED_LENGTH + " bytes, got " + longest);
+        }
+        return between(from, to);
     }
 
     /** The keys that begin with {@code prefix}. */
@@ -72,7 +85,15 @@ public record Bounds(byte[] from, byte @Nullable [] to, boolean descending) {
         return descending ? new Bounds(successor(key), to, true) : new Bounds(from, key, false);
     }
 
-    /** Like {@link #before}, but including the key. */
+    /** The keys that precede an overlapping range, in scan order. */
+    public Bounds before(Bounds other) {
+        if (!descending) {
+            return intersect(null, other.from);
+        }
+        return other.to == null ? new Bounds(from, from, true) : intersect(other.to, null);
+    }
+
+    /** Like {@link #before(byte[])}, but including the key. */
     public Bounds through(byte[] key) {
         return descending ? new Bounds(key, to, true) : new Bounds(from, successor(key), false);
     }
@@ -81,6 +102,11 @@ public record Bounds(byte[] from, byte @Nullable [] to, boolean descending) {
     public Bounds intersect(byte @Nullable [] low, byte @Nullable [] high) {
         return new Bounds(
                 low != null && compare(low, from) > 0 ? low : from, compare(high, to) < 0 ? high : to, descending);
+    }
+
+    /** Whether the two ranges share a key. */
+    public boolean overlaps(Bounds other) {
+        return !intersect(other.from, other.to).isEmpty();
     }
 
     /** Whether the two ranges overlap or are adjacent. */

@@ -313,6 +313,8 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
     }
 
     private static void merges(MeterList list) {
+        list.gauge(
+                "stave.drops.unfinished", "drops", "Drops whose keys are still being removed", Stats::unfinishedDrops);
         list.counter("stave.merges", "merges", "Merges completed", stats -> stats.merges()
                 .count());
         list.gauge(

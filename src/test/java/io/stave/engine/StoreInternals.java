@@ -31,6 +31,11 @@ public final class StoreInternals {
         return components(store).maintenance.backgroundMerge;
     }
 
+    /** Takes one step for each drop of an inline store, and returns whether any got further. */
+    public static boolean purge(Stave store) {
+        return components(store).purger.work() == 0;
+    }
+
     /** Returns the periodic sync of an inline store, which has no timer to trigger it. */
     public static PeriodicSync periodicSync(Stave store) {
         return components(store).writes.periodicSync;

@@ -8,6 +8,7 @@ import io.stave.crash.store.ImageSaves;
 import io.stave.crash.store.PartialMerges;
 import io.stave.crash.store.Run;
 import io.stave.crash.store.Settings;
+import io.stave.crash.store.TableSwaps;
 import io.stave.crash.store.Workload;
 import io.stave.crashtest.runner.Jvm;
 import io.stave.crashtest.runner.Outcome;
@@ -44,6 +45,7 @@ final class SuiteRunner extends Runner {
     private final History history = new History();
 
     private Settings settings;
+    private int swaps;
 
     private SuiteRunner(Experiment experiment, Scratch scratch, long seed) throws IOException {
         super(experiment.fault(), scratch, seed);
@@ -79,8 +81,13 @@ final class SuiteRunner extends Runner {
         return fault.targets().stream().allMatch(rule -> rule.script().endsWith("image.btm"));
     }
 
+    /** Those of another get stores that drop. */
+    private boolean drops() {
+        return fault.targets().stream().anyMatch(rule -> rule.script().endsWith("drop.btm"));
+    }
+
     private List<String> storeOptions() {
-        return usesImage() ? List.of(ImageSaves.OPTION) : List.of();
+        return usesImage() ? List.of(ImageSaves.OPTION) : drops() ? List.of(TableSwaps.OPTION) : List.of();
     }
 
     @Override
@@ -124,6 +131,7 @@ final class SuiteRunner extends Runner {
             problems.add("the operation did not behave as expected:\n" + child.output());
         }
         requireFired(child);
+        swaps = child.lines(TableSwaps.SWAPPED).size();
     }
 
     /** Lets the workload run into the rules and ends it, unless a rule already has. Returns its exit code. */
@@ -200,6 +208,9 @@ final class SuiteRunner extends Runner {
         }
         if (usesImage() && (!recovery.keydirRestored() || recovery.keydirRejected() != null)) {
             problems.add("recovery did not use the whole keydir image: " + recovery.describe());
+        }
+        if (swaps > 0) {
+            TableSwaps.verify(settings.store(), swaps - 1L);
         }
         boolean mayBeEmpty = fault.targets().get(0).phase() == Phase.CREATE;
         if (history.acknowledged() == 0 && !mayBeEmpty) {

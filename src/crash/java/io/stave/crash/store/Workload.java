@@ -87,6 +87,9 @@ public final class Workload {
         if (ImageSaves.ENABLED) {
             threads.add(new Thread(() -> ImageSaves.saveUntilEnd(run), "image"));
         }
+        if (TableSwaps.ENABLED) {
+            threads.add(new Thread(() -> TableSwaps.swapUntilEnd(run), "swaps"));
+        }
         return threads;
     }
 

@@ -110,7 +110,7 @@ abstract class DumpCommand extends StoreCommand {
      * @param offset its offset in the segment
      * @param length its length in bytes
      * @param version its version
-     * @param kind put, tombstone or blob
+     * @param kind put, tombstone, blob, drop or drop-end
      * @param batch whether more records of the same batch follow
      * @param expires the expiry time, or null
      * @param key the key, formatted for display
@@ -141,7 +141,10 @@ abstract class DumpCommand extends StoreCommand {
                     + Text.right(Integer.toString(length), 10)
                     + Text.right(Long.toString(version), 12)
                     + "  " + Text.left(kind, 9) + (batch ? "+" : " ") + " " + readableKey
-                    + (value == null ? "" : style.dim("  = ") + Text.shorten(value, MAX_VALUE_WIDTH, style))
+                    + (value == null
+                            ? ""
+                            : style.dim(kind.startsWith("drop") ? "  " : "  = ")
+                                    + Text.shorten(value, MAX_VALUE_WIDTH, style))
                     + (expires == null ? "" : style.dim("  expires " + expires));
         }
 

@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
             "Checks the Bloom filter of every hint, and looks the key up in the index of those that may contain"
                     + " it. Segments without a usable hint, such as the active one, are scanned. The record with the"
                     + " highest version wins. Does not load the keydir and takes no lock. Exits with 1 if the key is"
-                    + " absent, deleted or expired, and with 3 if the lookup comes across damage.",
+                    + " absent, deleted, dropped or expired, and with 3 if the lookup comes across damage.",
             ""
         },
         footer = {
@@ -155,6 +155,11 @@ public final class HintFindCommand extends ReportingCommand<KeyFindings> {
         if (found.status() == Status.UNKNOWN) {
             return style.bad(style.cross() + " unknown") + ": a segment that may hold the newest record is damaged";
         }
+        DropFindings drop = found.drop();
+        if (drop != null) {
+            return style.bold("dropped") + ": version " + drop.version() + " in segment " + drop.segment()
+                    + " drops a range that holds this key";
+        }
         if (winner == null) {
             return style.bold("absent") + ": no segment has a record of this key";
         }
@@ -186,6 +191,10 @@ public final class HintFindCommand extends ReportingCommand<KeyFindings> {
 
     private static String record(Match match, KeyFindings found, Style style) {
         String text = match.kind() + ", " + Units.bytes(match.length()) + ", ";
+        DropFindings drop = found.drop();
+        if (drop != null && match.version() < drop.version()) {
+            return style.dim(text + "dropped");
+        }
         if (!match.equals(found.winner())) {
             return style.dim(text + "superseded");
         }

@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
             "",
             "Shows the keys, the live data and the garbage of each segment, the lengths of keys and"
                     + " values, the largest entries, the space that a merge would free, and how long the store takes"
-                    + " to open. Garbage is data that was overwritten, deleted or has expired. Takes no lock. Reads"
+                    + " to open. Garbage is data that was overwritten, deleted, dropped or has expired. Takes no lock. Reads"
                     + " every record, unless --quick is given. Exits with 3 if it finds damage.",
             ""
         },
@@ -82,6 +82,7 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
             keySpaces(entries.keySpaces(), printer);
             biggest(entries.biggest(), printer);
         }
+        DropFindings.show(found.drops(), bytes.form(), printer);
         merge(found, printer);
         recovery(found.recovery(), printer);
         found.showAnomalies(printer);
@@ -235,6 +236,9 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
     private static void merge(StoreFindings found, ReportPrinter printer) {
         MergePlan plan = found.merge();
         printer.heading("merge");
+        if (found.drops() != null) {
+            printer.line("'stave merge' would finish the drops, and free the space of their keys. Apart from that:");
+        }
         printer.line(
                 plan.isEmpty()
                         ? "'stave merge' would free nothing"

@@ -1,6 +1,7 @@
 package io.stave.cli.inspect;
 
 import io.stave.CorruptionException;
+import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.inspect.KeyFindings.Filter;
 import io.stave.cli.inspect.KeyFindings.Lookup;
@@ -16,6 +17,7 @@ import io.stave.engine.format.hint.SortedHint;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
@@ -73,7 +75,7 @@ final class KeyFinder {
     KeyFindings find(Manifest first, String shownKey, Instant now) throws IOException {
         Manifest manifest = first;
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-            KeyFindings found = findings(probeAll(manifest), shownKey, now);
+            KeyFindings found = findings(probeAll(manifest), manifest, shownKey, now);
             // A merge drops records that newer ones supersede, and those may be in segments that we have not seen.
             Manifest current = ManifestFile.read(directory);
             if (manifest.segments().stream()
@@ -138,7 +140,8 @@ final class KeyFinder {
         }
     }
 
-    private KeyFindings findings(List<Probe> probes, String shownKey, Instant now) throws IOException {
+    private KeyFindings findings(List<Probe> probes, Manifest manifest, String shownKey, Instant now)
+            throws IOException {
         Probe winning = probes.stream()
                 .filter(probe -> probe.match != null)
                 .max(Comparator.comparing(probe -> Objects.requireNonNull(probe.match), RECORD_ORDER))
@@ -151,20 +154,45 @@ final class KeyFinder {
             anomalies.add(unreadable);
         }
         boolean certain = unreadable == null && probes.stream().noneMatch(probe -> probe.mayHideNewerThan(winner));
+        Drop drop = newestDrop(probes, manifest, winning);
         return new KeyFindings(
                 directory.path().toString(),
                 shownKey,
-                certain ? status(winner, now) : Status.UNKNOWN,
+                !certain ? Status.UNKNOWN : drop != null ? Status.DROPPED : status(winner, now),
                 winner,
+                drop == null ? null : DropFindings.of(drop, ByteEncoding.AUTO),
                 probes.stream().map(Probe::lookup).toList(),
                 List.copyOf(anomalies));
+    }
+
+    /**
+     * Returns the newest known drop of the key, if no put is newer. A finished one has left a tombstone, and is known
+     * if its record is in the same segment, or in one that has been scanned anyway.
+     */
+    private @Nullable Drop newestDrop(List<Probe> probes, Manifest manifest, @Nullable Probe winning)
+            throws IOException {
+        Match winner = winning == null ? null : winning.match;
+        if (winning != null && winner != null && isTombstone(winner) && winning.mayHaveUnseenDrops(manifest)) {
+            winning.scan(0, winner.offset());
+        }
+        List<Drop> drops = new ArrayList<>(manifest.unfinishedDrops());
+        probes.stream().map(probe -> probe.drop).filter(Objects::nonNull).forEach(drops::add);
+        long lastPut = probes.stream().mapToLong(probe -> probe.lastPut).max().orElse(0);
+        return drops.stream()
+                .filter(drop -> drop.range().contains(key) && drop.sequence() > lastPut)
+                .max(Comparator.comparingLong(Drop::sequence))
+                .orElse(null);
+    }
+
+    private static boolean isTombstone(Match record) {
+        return record.kind().equals(HintDiff.kind(RecordFormat.TOMBSTONE));
     }
 
     private static Status status(@Nullable Match winner, Instant now) {
         if (winner == null) {
             return Status.ABSENT;
         }
-        if (winner.kind().equals(HintDiff.kind(RecordFormat.TOMBSTONE))) {
+        if (isTombstone(winner)) {
             return Status.DELETED;
         }
         Instant expires = winner.expires();
@@ -181,6 +209,10 @@ final class KeyFinder {
         private Source source = Source.SEGMENT;
         private boolean complete = true;
         private @Nullable Match match;
+        private long lastPut;
+
+        /** The last drop of the key that a scan has passed. */
+        private @Nullable Drop drop;
 
         Probe(ListedSegment segment) {
             this.segment = segment;
@@ -234,6 +266,7 @@ final class KeyFinder {
         void scan(long synced, long end) throws IOException {
             try (ReadableFile file = directory.open(files.segment())) {
                 SegmentWalk walk = new SegmentWalk();
+                walk.reportDrops(passed -> drop = passed.range().contains(key) ? passed : drop);
                 walk.open(file, segment.storeId(), segment.id(), SegmentHeader.LENGTH, end);
                 for (RecordCursor record = walk.next(); record != null; record = walk.next()) {
                     if (isKey(record.buffer(), record.keyPosition(), record.keyLength())) {
@@ -260,6 +293,7 @@ final class KeyFinder {
         private void offer(long offset, int length, long version, int kind, long expiry) {
             Instant expires = expiry == RecordFormat.NO_EXPIRY ? null : Instant.ofEpochMilli(expiry);
             Match found = new Match(segment.id(), offset, length, version, HintDiff.kind(kind), expires);
+            lastPut = isTombstone(found) ? lastPut : Math.max(lastPut, version);
             if (match == null || RECORD_ORDER.compare(found, match) > 0) {
                 match = found;
             }
@@ -284,6 +318,18 @@ final class KeyFinder {
                 return Anomaly.of(directory, e, true);
             } catch (NoSuchFileException e) {
                 return Anomaly.missing(directory, segment);
+            }
+        }
+
+        /** Whether the segment was not scanned, and may hold the records of drops. Merge outputs do not. */
+        boolean mayHaveUnseenDrops(Manifest manifest) throws IOException {
+            if (manifest.drops() == null || source == Source.SEGMENT) {
+                return false;
+            }
+            try (ReadableFile file = directory.open(files.segment())) {
+                return SegmentHeader.read(file).allowsDrops();
+            } catch (CorruptionException | NoSuchFileException e) {
+                return false; // the winner's verification reports what matters
             }
         }
 

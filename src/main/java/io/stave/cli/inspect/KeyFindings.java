@@ -1,5 +1,6 @@
 package io.stave.cli.inspect;
 
+import io.stave.cli.common.Json.OmitIfNull;
 import io.stave.cli.terminal.ExitCode;
 import java.time.Instant;
 import java.util.List;
@@ -10,17 +11,26 @@ import org.jspecify.annotations.Nullable;
  *
  * @param key the key, formatted for display
  * @param winner the record with the highest version; null if no readable segment has the key
+ * @param drop the drop that has deleted the key, or null
  * @param segments the lookup in each segment, by ascending id
  * @param anomalies the damage that the lookup came across; it reads only part of each hint
  */
 public record KeyFindings(
-        String store, String key, Status status, @Nullable Match winner, List<Lookup> segments, List<Anomaly> anomalies)
+        String store,
+        String key,
+        Status status,
+        @Nullable Match winner,
+        @OmitIfNull @Nullable DropFindings drop,
+        List<Lookup> segments,
+        List<Anomaly> anomalies)
         implements HasAnomalies {
 
     /** The state of the key. */
     public enum Status {
         LIVE,
         DELETED,
+        /** A drop is newer than the winning record. This is known until a merge removes the finished drop. */
+        DROPPED,
         EXPIRED,
         ABSENT,
         /** The winning record is damaged, or a damaged segment may hold a newer one. */

@@ -3,6 +3,9 @@ package io.stave.cli.inspect;
 import io.stave.CorruptionException;
 import io.stave.ReadOnlyStave;
 import io.stave.StoredRecord;
+import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.common.KeyBytes;
+import io.stave.engine.segments.Drops;
 import java.time.Instant;
 
 /**
@@ -22,17 +25,24 @@ final class KeydirCheck {
 
     static VerifyResult.KeydirResult compare(StoreView view, ReadOnlyStave store) {
         KeydirCheck check = new KeydirCheck(store.recoveryReport().keydirRestored());
+        Drops drops = ((ReadOnlyEngine) store).drops();
         try (NewestRecords newest = new NewestRecords(view.directory(), view.manifest())) {
             store.walk(ignoringDamage(record -> newest.offer(
                     record.key(),
                     record.version(),
-                    record.fate() == StoredRecord.Fate.TOMBSTONE,
+                    record.fate() == StoredRecord.Fate.TOMBSTONE
+                            || drops.hide(KeyBytes.of(record.key()), record.version()),
                     record.segmentId(),
                     record.offset(),
                     record.length())));
             store.walk(ignoringDamage(record -> check.count(record, newest)));
         }
-        return new VerifyResult.KeydirResult("hints", check.keys, check.expected, check.wrong);
+        return new VerifyResult.KeydirResult(
+                "hints",
+                check.keys,
+                check.expected,
+                check.wrong,
+                drops.isEmpty() ? null : drops.list().size());
     }
 
     private void count(StoredRecord record, NewestRecords newest) {

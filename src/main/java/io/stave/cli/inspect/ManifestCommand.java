@@ -1,5 +1,7 @@
 package io.stave.cli.inspect;
 
+import io.stave.cli.common.ByteEncoding;
+import io.stave.cli.common.Json.OmitIfNull;
 import io.stave.cli.common.ReportingCommand;
 import io.stave.cli.common.StorePaths;
 import io.stave.cli.terminal.ProgressReporter;
@@ -39,6 +41,7 @@ public final class ManifestCommand extends ReportingCommand<ManifestCommand.Cont
      *
      * @param changesFrom the version after which the change feed has every delete; null if unknown
      * @param epochs the number of opens in the history that validates resume tokens
+     * @param drops the drops that the sealed segments begin and do not end; null if there are none
      */
     public record Contents(
             String storeId,
@@ -48,7 +51,8 @@ public final class ManifestCommand extends ReportingCommand<ManifestCommand.Cont
             List<String> origins,
             @Nullable Long changesFrom,
             int epochs,
-            List<SegmentEntry> segments) {}
+            List<SegmentEntry> segments,
+            @OmitIfNull @Nullable List<DropFindings> drops) {}
 
     /** The fields of a {@link ListedSegment}. */
     public record SegmentEntry(
@@ -80,7 +84,8 @@ public final class ManifestCommand extends ReportingCommand<ManifestCommand.Cont
                     manifest.origins().stream().map(Object::toString).toList(),
                     manifest.retention() == null ? null : manifest.retention().from(),
                     manifest.history().epochs().size(),
-                    manifest.segments().stream().map(ManifestCommand::entry).toList());
+                    manifest.segments().stream().map(ManifestCommand::entry).toList(),
+                    DropFindings.of(manifest.unfinishedDrops(), ByteEncoding.AUTO));
         }
     }
 
@@ -128,5 +133,6 @@ public final class ManifestCommand extends ReportingCommand<ManifestCommand.Cont
                             + (sealed ? " to " + Units.count(segment.maxVersion()) : " and later"));
         }
         printer.table(table);
+        DropFindings.show(found.drops(), ByteEncoding.AUTO, printer);
     }
 }

@@ -1,8 +1,10 @@
 package io.stave.cli.inspect;
 
 import io.stave.cli.terminal.Terminal;
+import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordVisitor;
 import java.io.IOException;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
@@ -36,7 +38,37 @@ public final class SegmentDumpCommand extends DumpCommand {
 
     @Override
     HasAnomalies dump(SegmentFiles files, Consumer<Line> out) throws IOException {
-        return SegmentInspector.inspect(files, record -> out.accept(line(record)), null);
+        RecordVisitor print = new RecordVisitor() {
+            @Override
+            public void record(RecordCursor record) {
+                out.accept(line(record));
+            }
+
+            @Override
+            public void dropRecord(RecordCursor record) {
+                out.accept(dropLine(record));
+            }
+        };
+        return SegmentInspector.inspect(files, print, null);
+    }
+
+    /** Shows the lower bound as the key, and the rest as the value. */
+    private Line dropLine(RecordCursor record) {
+        boolean begins = record.kind() == RecordFormat.DROP;
+        byte[] to = begins ? Drop.upperBound(record.value()) : null;
+        String rest = !begins
+                ? "of version " + Drop.ended(record.value())
+                : to == null ? "and all later keys" : "to " + bytes.form().show(to);
+        return new Line(
+                record.offset(),
+                record.length(),
+                record.sequence(),
+                begins ? "drop" : "drop-end",
+                (record.flags() & RecordFormat.CONTINUES) != 0,
+                null,
+                bytes.form().show(record.key()),
+                -1,
+                rest);
     }
 
     private Line line(RecordCursor record) {

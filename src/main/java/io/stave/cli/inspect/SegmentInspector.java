@@ -33,6 +33,17 @@ final class SegmentInspector {
     private final SegmentScanner scanner = new SegmentScanner();
     private final List<Anomaly> anomalies = new ArrayList<>();
     private final RecordStats.Counter records = new RecordStats.Counter();
+    private final RecordVisitor counting = new RecordVisitor() {
+        @Override
+        public void record(RecordCursor record) throws IOException {
+            count(record);
+        }
+
+        @Override
+        public void dropRecord(RecordCursor record) throws IOException {
+            visitor.dropRecord(record);
+        }
+    };
     private SegmentFindings.@Nullable Header header;
     private @Nullable DictionaryCopies copies;
     private long savedBytes;
@@ -181,7 +192,7 @@ final class SegmentInspector {
         while (!result.clean() && further) {
             long furthest =
                     SyncMarkerSearch.furthest(file, read.storeId(), read.segmentId(), verifiedTo, file.length());
-            result = scanner.resume(file, read, verifiedTo, records.maxVersion(), file.length(), this::count);
+            result = scanner.resume(file, read, verifiedTo, records.maxVersion(), file.length(), counting);
             synced = Math.max(synced, Math.max(furthest, result.synced()));
             further = result.end() > verifiedTo;
             verifiedTo = result.end();
@@ -195,7 +206,7 @@ final class SegmentInspector {
     }
 
     private ScanResult scan(ReadableFile file, SegmentHeader read, long length, boolean ascending) throws IOException {
-        ScanResult result = scanner.scan(file, read, length, ascending, this::count);
+        ScanResult result = scanner.scan(file, read, length, ascending, counting);
         verifiedTo = result.end();
         digest = String.format("%016x", result.digest());
         return result;

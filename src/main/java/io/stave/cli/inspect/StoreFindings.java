@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param storeId the store's id
  * @param generation the MANIFEST generation
  * @param writer the process that has it open for writing, if known
- * @param keys the number of keys, including expired ones
+ * @param keys the number of keys, including expired and dropped ones
  * @param lastVersion the highest version
  * @param files disk usage by file type
  * @param space live and dead bytes in segments, as a merge would count them
@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param segments the segments
  * @param entries the results of reading every record; null if that was not requested
  * @param blobs blob statistics; null if there are no blobs
+ * @param drops the unfinished drops; null if there are none
  * @param merge what a merge would do
  * @param recovery the work done to open the store
  * @param anomalies the problems found in the parts that were read
@@ -49,6 +50,7 @@ public record StoreFindings(
         List<Segment> segments,
         @Nullable Entries entries,
         @OmitIfNull @Nullable BlobFindings blobs,
+        @OmitIfNull @Nullable List<DropFindings> drops,
         MergePlan merge,
         Recovery recovery,
         List<Anomaly> anomalies)

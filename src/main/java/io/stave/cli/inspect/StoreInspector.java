@@ -11,6 +11,7 @@ import io.stave.Stave;
 import io.stave.StoredRecord;
 import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.terminal.ProgressReporter;
+import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintFile;
@@ -110,10 +111,15 @@ public final class StoreInspector {
             entries = new EntryCollector(now, stats.space().diskBytes(), blobs, view.directory());
             opened.walk(entries);
         }
+        List<DropFindings> drops =
+                DropFindings.of(((ReadOnlyEngine) opened).drops().list(), form);
         List<StoreFindings.Segment> segments = new ArrayList<>();
         for (SegmentStats segment : stats.segments()) {
             long expired = entries == null ? 0 : entries.expiredBytes.getOrDefault(segment.id(), 0L);
-            segments.add(segment(segment, expired, view));
+            long dropped = entries == null || drops == null || isDamaged(segment)
+                    ? 0
+                    : segment.liveBytes() - expired - entries.liveBytes.getOrDefault(segment.id(), 0L);
+            segments.add(segment(segment, expired, dropped, view));
         }
         verifyHints(view, recovery.report());
         ImageFindings image = ImageFindings.find(view.directory(), anomalies);
@@ -133,6 +139,7 @@ public final class StoreInspector {
                 segments,
                 entries == null ? null : entries.found(),
                 entries == null ? blobs.files() : blobs.all(null),
+                drops,
                 withoutDamaged(opened.planMerge(), stats.segments()),
                 recovery,
                 List.copyOf(anomalies));
@@ -181,6 +188,7 @@ public final class StoreInspector {
         private final StoreDirectory directory;
         private final Map<Long, Instant> written = new HashMap<>();
         private final Map<Long, Long> expiredBytes = new HashMap<>();
+        private final Map<Long, Long> liveBytes = new HashMap<>();
         private final RecordHistogram keyLengths = RecordHistogram.ofLengths();
         private final RecordHistogram valueLengths = RecordHistogram.ofLengths();
         private final RecordHistogram ages = ofTimes();
@@ -221,6 +229,7 @@ public final class StoreInspector {
         private void live(StoredRecord record) {
             int length = record.length();
             live++;
+            liveBytes.merge(record.segmentId(), (long) length, Long::sum);
             keyLengths.add(record.keyLength(), length);
             valueLengths.add(record.valueLength(), length);
             Instant since = written.computeIfAbsent(record.segmentId(), StoreInspector.this::written);
@@ -287,14 +296,14 @@ public final class StoreInspector {
                 .toList();
     }
 
-    private StoreFindings.Segment segment(SegmentStats stats, long expired, StoreView view) {
+    private StoreFindings.Segment segment(SegmentStats stats, long expired, long dropped, StoreView view) {
         return new StoreFindings.Segment(
                 stats.id(),
                 stats.fileName(),
                 stats.state().name().toLowerCase(Locale.ROOT),
                 stats.length(),
-                stats.liveBytes() - expired,
-                stats.deadBytes() + expired,
+                stats.liveBytes() - expired - dropped,
+                stats.deadBytes() + expired + dropped,
                 stats.expiredBytes() + expired,
                 stats.tombstoneBytes(),
                 isDamaged(stats),

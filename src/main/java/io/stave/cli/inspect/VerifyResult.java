@@ -85,8 +85,14 @@ public record VerifyResult(
      * @param keys the number of keys in it
      * @param expected the number of keys according to the records
      * @param wrong the number of records it indexes incorrectly
+     * @param unfinishedDrops the number of drops whose keys both sides leave out; null if there are none
      */
-    public record KeydirResult(String source, long keys, long expected, long wrong) {}
+    public record KeydirResult(
+            String source,
+            long keys,
+            long expected,
+            long wrong,
+            @OmitIfNull @Nullable Integer unfinishedDrops) {}
 
     /**
      * Combines the results for several targets. File names become relative to the common parent directory.
@@ -149,6 +155,10 @@ public record VerifyResult(
                             : style.bad(style.cross()) + " is wrong")
                     + ": " + Units.counted(keydir.keys(), "key")
                     + (image == null || image.usable() == 0 ? ", from the hints" : ", from the image and the hints"));
+            Integer drops = keydir.unfinishedDrops();
+            if (drops != null) {
+                printer.line("not counting the keys of " + Units.counted(drops, "unfinished drop"));
+            }
         }
         if (image != null) {
             String mark = image.unusable().isEmpty() ? style.good(style.tick()) : style.bad(style.cross());

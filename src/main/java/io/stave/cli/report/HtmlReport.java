@@ -6,6 +6,7 @@ import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.Json;
 import io.stave.cli.common.KeySpaces;
 import io.stave.cli.inspect.Anomaly;
+import io.stave.cli.inspect.DropFindings;
 import io.stave.cli.inspect.ImageFindings;
 import io.stave.cli.inspect.RecordHistogram;
 import io.stave.cli.inspect.StoreFindings;
@@ -162,6 +163,12 @@ final class HtmlReport {
                     "p class=\"quiet\"",
                     "Space amplification counts only segments, like the metric of that name: "
                             + Units.bytes(space.bytes()) + " for " + Units.bytes(space.live()) + " of live records.");
+        }
+        List<DropFindings> drops = found.drops();
+        if (drops != null) {
+            page.element(
+                    "p",
+                    "The store has " + Units.counted(drops.size(), "unfinished drop") + ". " + DropFindings.MEANING);
         }
         StoreFindings.Compression compression = found.compression();
         if (compression != null) {

@@ -234,13 +234,16 @@ final class CheckpointTarget implements Closeable {
         Stream<StoreId> before = previous == null ? Stream.of() : previous.origins().stream();
         Stream<StoreId> writers = Stream.concat(before, segments.stream().map(ListedSegment::storeId));
         return new Manifest(
-                previous == null ? StoreId.random() : previous.storeId(),
-                source.secret(),
-                previous == null ? 1 : previous.generation() + 1,
-                source.sequenceCeiling(),
-                source.segmentIdCeiling(),
-                Stream.concat(Stream.of(source.storeId()), writers).distinct().toList(),
-                segments);
+                        previous == null ? StoreId.random() : previous.storeId(),
+                        source.secret(),
+                        previous == null ? 1 : previous.generation() + 1,
+                        source.sequenceCeiling(),
+                        source.segmentIdCeiling(),
+                        Stream.concat(Stream.of(source.storeId()), writers)
+                                .distinct()
+                                .toList(),
+                        segments)
+                .withDrops(source.drops());
     }
 
     /** Adds the source's history, by which an open recognizes the tables of its keydir image (I17). */

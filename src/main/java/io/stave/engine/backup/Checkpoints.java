@@ -13,6 +13,8 @@ import io.stave.engine.common.Failures;
 import io.stave.engine.common.Scheduler;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.segment.Drop;
 import io.stave.engine.image.ImageSaver;
 import io.stave.engine.io.FileErrors;
 import io.stave.engine.io.RealDirectory;
@@ -23,6 +25,7 @@ import io.stave.engine.lock.StackGuard;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.EngineContext;
 import io.stave.engine.log.Sealer;
+import io.stave.engine.read.ReadPath;
 import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.segments.FilePin;
 import io.stave.engine.segments.LiveBlobs;
@@ -86,6 +89,10 @@ public final class Checkpoints {
 
         final List<LiveBlobs.Live> blobs;
 
+        /** As in a MANIFEST. */
+        final @Nullable List<Drop> drops =
+                manifestEditor.allowsDrops() ? reads.drops().list() : null;
+
         /** Created by the write leader. */
         Point(long started) {
             this.started = started;
@@ -111,6 +118,7 @@ public final class Checkpoints {
 
     private final StoreDirectory directory;
     private final ManifestEditor manifestEditor;
+    private final ReadPath reads;
     private final ExpiryClock clock;
     private final BackgroundErrorHandler errorHandler;
     private final Scheduler scheduler;
@@ -142,6 +150,7 @@ public final class Checkpoints {
             ImageSaver imageSaver) {
         this.directory = store.directory();
         this.manifestEditor = store.manifestEditor();
+        this.reads = store.reads();
         this.clock = store.clock();
         this.errorHandler = store.errorHandler();
         this.scheduler = store.settings().scheduler();
@@ -271,7 +280,8 @@ public final class Checkpoints {
                 throw unsealed;
             }
             FileCopier copier = new FileCopier(directory, target, link, verify, this::ensureOpen);
-            return into.fill(content(point), manifestEditor.manifest(), point.files.version(), copier, point.started);
+            Manifest source = manifestEditor.manifest().withDrops(point.drops);
+            return into.fill(content(point), source, point.files.version(), copier, point.started);
         } catch (IOException e) {
             ensureOpen();
             throw Failures.translate("taking a checkpoint of " + directory.path() + " in " + target.path(), e);

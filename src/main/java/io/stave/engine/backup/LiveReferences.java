@@ -1,9 +1,11 @@
 package io.stave.engine.backup;
 
+import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.segments.Drops;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -30,6 +32,11 @@ final class LiveReferences {
     }
 
     private final Map<ByteBuffer, Newest> byKey = new HashMap<>();
+    private final Drops drops;
+
+    LiveReferences(Drops drops) {
+        this.drops = drops;
+    }
 
     /** First pass. */
     void collect(RecordCursor record) {
@@ -55,13 +62,15 @@ final class LiveReferences {
     }
 
     /**
-     * Returns the live blobs, omitting those that are missing from the directory and had expired by {@code now}, in
-     * epoch milliseconds.
+     * Returns the live blobs, omitting those that are missing from the directory and were dropped or had expired by
+     * {@code now}, in epoch milliseconds.
      */
     Collection<BlobReference> list(StoreDirectory directory, long now) throws IOException {
         List<BlobReference> blobs = new ArrayList<>();
-        for (Newest newest : byKey.values()) {
-            if (!newest.expired(now) || directory.exists(newest.blob.file())) {
+        for (Map.Entry<ByteBuffer, Newest> entry : byKey.entrySet()) {
+            Newest newest = entry.getValue();
+            boolean dropped = drops.hide(KeyBytes.of(entry.getKey()), newest.sequence);
+            if (!(dropped || newest.expired(now)) || directory.exists(newest.blob.file())) {
                 blobs.add(newest.blob);
             }
         }

@@ -14,6 +14,7 @@ import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -57,7 +58,7 @@ public final class Restore {
                         + " is not sealed. Open it and take a checkpoint");
             }
         }
-        LiveReferences references = new LiveReferences();
+        LiveReferences references = new LiveReferences(Drops.of(manifest.unfinishedDrops(), 0));
         scan(source, manifest, references::collect);
         if (!references.isEmpty()) {
             scan(source, manifest, references::removeSuperseded);

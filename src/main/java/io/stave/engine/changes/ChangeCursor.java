@@ -19,6 +19,7 @@ import io.stave.engine.keydir.Location;
 import io.stave.engine.read.ObservedVersion;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.read.SegmentReplacedException;
+import io.stave.engine.segments.Drops;
 import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The cursor tracks two sequences. The <em>position</em>, where it resumes, advances with every record. The
  * <em>version</em> advances only when the changes returned so far add up to a consistent state of the store. That is
  * the case at the end of the log, and at the end of a batch if the cursor is <em>exact</em>: it has skipped no write
- * other than those superseded within the same window.
+ * other than those superseded within the same window. It also waits for the tombstones of a drop.
  */
 final class ChangeCursor implements Changes.Cursor {
 
@@ -50,6 +51,9 @@ final class ChangeCursor implements Changes.Cursor {
     private int next;
 
     private boolean exact;
+
+    /** The unfinished drops just after the window's state was taken. Their deletes come later. */
+    private Drops drops = Drops.NONE;
 
     /** Whether a record in this window was skipped in favor of one in a later window. */
     private boolean skippedAhead;
@@ -164,6 +168,7 @@ final class ChangeCursor implements Changes.Cursor {
             needsSync = false;
         }
         ChangeSource.DurableState moment = source.now();
+        drops = reads.drops();
         feed.checkComplete(Math.max(position, baseline));
         StoreChanges.checkSameHistory(source, witness, epoch);
         Window found = search.find(moment, position, exact);
@@ -190,7 +195,8 @@ final class ChangeCursor implements Changes.Cursor {
         if (head) {
             position = Math.max(position, baseline);
         }
-        if (exact && (head || consumed.end() == End.BATCH) && position >= baseline) {
+        boolean whole = exact && (head || consumed.end() == End.BATCH) && position >= baseline;
+        if (whole && drops.areDelivered(Math.max(version, baseline), position)) {
             version = position;
         }
     }

@@ -162,6 +162,10 @@ final class ChangeSearch {
         }
         trim();
         if (bound == NONE) {
+            for (Zone zone : segments.values()) {
+                long passed = zone.segment.lastDropSequence();
+                durable = Math.max(durable, passed <= moment.version() ? passed : 0);
+            }
             return new Window(places, Math.max(after, durable), End.HEAD);
         }
         End end = exact ? cutAtBatchEnd(after) : End.MERGED;

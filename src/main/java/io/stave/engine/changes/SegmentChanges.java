@@ -33,6 +33,8 @@ final class SegmentChanges {
     /** Where this cursor last marked the segment's {@link SequenceIndex}. */
     private long marked;
 
+    private long lastDropSequence;
+
     /** Receives records. */
     @FunctionalInterface
     interface Visitor {
@@ -57,6 +59,11 @@ final class SegmentChanges {
 
     Segment segment() {
         return part.segment();
+    }
+
+    /** The highest sequence among the records of drops that walks have passed, which they do not list. */
+    long lastDropSequence() {
+        return lastDropSequence;
     }
 
     /** Updates the part, since the segment may have grown or been sealed. */
@@ -142,6 +149,7 @@ final class SegmentChanges {
                 throw e;
             }
         } finally {
+            lastDropSequence = Math.max(lastDropSequence, walk.lastDropSequence());
             walk.close();
         }
     }

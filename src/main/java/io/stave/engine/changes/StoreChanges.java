@@ -177,7 +177,8 @@ public final class StoreChanges implements Changes, WriterHistory {
         if (version < from) {
             throw new ChangesLostException(
                     version,
-                    "the feed is complete from version " + from + " on; merges or a repair have dropped older deletes");
+                    "the feed is complete from version " + from
+                            + " on; a merge, a drop or a repair has removed older deletes");
         }
     }
 }

@@ -7,24 +7,35 @@ import java.util.function.LongSupplier;
  *
  * @param imageKeys the number of keys from which a store saves a keydir image
  * @param clock paces merges and writers, and times the queue of transactions
+ * @param dropStepKeys the number of keys in one step of finishing a drop
  */
-public record EngineSettings(Scheduler scheduler, long imageKeys, NanoClock clock, IndexSettings index) {
+public record EngineSettings(
+        Scheduler scheduler, long imageKeys, NanoClock clock, IndexSettings index, int dropStepKeys) {
 
     public static final EngineSettings DEFAULT =
             new EngineSettings(Scheduler.SHARED, 250_000, NanoClock.SYSTEM, IndexSettings.DEFAULT);
     public static final EngineSettings INLINE =
             new EngineSettings(Scheduler.INLINE, DEFAULT.imageKeys, NanoClock.SYSTEM, IndexSettings.EAGER);
 
+    /** The conditions of a step of this size hold the writers' lock for under 1 ms. */
+    public EngineSettings(Scheduler scheduler, long imageKeys, NanoClock clock, IndexSettings index) {
+        this(scheduler, imageKeys, clock, index, 2048);
+    }
+
     public static EngineSettings of(boolean inline) {
         return inline ? INLINE : DEFAULT;
     }
 
     public EngineSettings withImageKeys(long keys) {
-        return new EngineSettings(scheduler, keys, clock, index);
+        return new EngineSettings(scheduler, keys, clock, index, dropStepKeys);
     }
 
     public EngineSettings withIndex(IndexSettings other) {
-        return new EngineSettings(scheduler, imageKeys, clock, other);
+        return new EngineSettings(scheduler, imageKeys, clock, other, dropStepKeys);
+    }
+
+    public EngineSettings withDropStepKeys(int keys) {
+        return new EngineSettings(scheduler, imageKeys, clock, index, keys);
     }
 
     /** Whether the store leaves out work that depends on timing, such as automatic merges. Tests trigger that work. */

@@ -33,6 +33,10 @@ public final class RecoverableErrors {
                 "merging in the background failed",
                 "It will be retried, and no space is reclaimed until then; check the disk",
                 "merging in the background works again"),
+        DROPS(
+                "a drop cannot be finished",
+                "Its keys stay hidden and it will be retried, but their space is not reclaimed; run 'stave verify'",
+                "drops are finished again"),
         CONVERSION(
                 "applying the compression setting has stalled",
                 "Garbage is still reclaimed; free disk space",

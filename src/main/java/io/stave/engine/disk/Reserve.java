@@ -136,9 +136,9 @@ public final class Reserve {
     }
 
     /** Makes room for a MANIFEST with this many segments. Returns whether any space was freed. */
-    public boolean shrinkForManifest(int segments) {
+    public boolean shrinkForManifest(int segments, long dropBytes) {
         // Doubling allows for partially filled blocks, and for the longer entries of a compressed store.
-        return shrink(2 * ManifestFile.length(segments, false));
+        return shrink(2 * (ManifestFile.length(segments, false) + dropBytes));
     }
 
     private void cut(long to) {

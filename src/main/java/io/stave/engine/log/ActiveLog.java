@@ -151,6 +151,9 @@ public final class ActiveLog implements AutoCloseable {
 
     private SegmentAppender appenderFor(GroupRecords group, long bytes) throws IOException {
         long firstSequence = group.sequence(0);
+        if (group.hasDropRecords() && (active == null || !active.header().allowsDrops())) {
+            switchToDropFormat();
+        }
         SegmentAppender current = active;
         if (current == null) {
             return beginNext(firstSequence);
@@ -164,6 +167,21 @@ public final class ActiveLog implements AutoCloseable {
             next.prepare(current.segment().id(), firstSequence, nextLength());
         }
         return current;
+    }
+
+    /**
+     * An older release would take a drop for a torn write, or ignore it. So first the MANIFEST changes its version, and
+     * the log then continues in a segment of the new version, which no older MANIFEST lists.
+     */
+    private void switchToDropFormat() {
+        manifestEditor.allowDrops();
+        SegmentAppender outdated = next.takeIfWithoutDrops();
+        if (outdated != null) {
+            unsealed.add(outdated); // the sealer removes an empty segment
+        }
+        if (outdated != null || active != null) {
+            roll();
+        }
     }
 
     /**
@@ -301,6 +319,9 @@ public final class ActiveLog implements AutoCloseable {
         }
         for (int i = 0; i < group.count(); i++) {
             appender.digest().add(RecordFormat.storedChecksum(buffer, group.at(i)));
+        }
+        if (group.hasDropRecords()) {
+            appender.drops().addAll(group.dropChanges(appender.segment().id()));
         }
         appender.segment().hint().addPendingBytes(group.hintBytes());
         int bytes = group.end() - from;

@@ -3,15 +3,19 @@ package io.stave.engine.log;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.hint.HintWriter;
+import io.stave.engine.format.segment.DropChanges;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.Overlay;
+import io.stave.internal.Bounds;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +52,15 @@ public final class GroupRecords {
     /** Marks a tombstone in {@link #flags}. */
     private static final byte TOMBSTONE = -1;
 
+    /** Marks the tombstone of a key that a drop has made absent before. */
+    private static final byte PURGE = -2;
+
+    /** Marks a record that begins or ends a drop. It has no key, and is not indexed. */
+    private static final byte DROP = -3;
+
+    /** A drop that record {@code index} begins. */
+    public record Dropped(int index, Bounds range) {}
+
     /** The buffer in which every group starts. */
     private final ByteBuffer initial;
 
@@ -73,6 +86,8 @@ public final class GroupRecords {
     private long lastSequence;
     private boolean containsBatch;
     private boolean blob;
+    private boolean dropRecords;
+    private final ArrayList<Dropped> dropped = new ArrayList<>(0);
 
     // Per record: its position in the buffer, its length, and its keydir flags and fingerprint.
     private int[] at;
@@ -191,10 +206,14 @@ public final class GroupRecords {
             records.put(recordEnd, record.value, record.valuePosition, record.valueLength);
             recordEnd += record.valueLength;
         }
+        if (record.dropped != null) {
+            dropped.add(new Dropped(count, record.dropped));
+        }
         // Nothing below can fail.
+        boolean drop = RecordFormat.isDropKind(record.kind);
         at[count] = end;
         length[count] = record.recordLength();
-        flags[count] = record.isPut() ? (byte) record.locationFlags() : TOMBSTONE;
+        flags[count] = record.isPut() ? (byte) record.locationFlags() : drop ? DROP : record.purges ? PURGE : TOMBSTONE;
         high[count] = record.high;
         low[count] = record.low;
         index(count++);
@@ -202,12 +221,16 @@ public final class GroupRecords {
         puts += record.isPut() ? 1 : 0;
         containsBatch |= continues;
         blob |= record.kind == RecordFormat.BLOB;
-        hintBytes += HintWriter.bytesFor(record.key.length(), record.expires());
+        dropRecords |= drop;
+        hintBytes += drop ? 0 : HintWriter.bytesFor(record.key.length(), record.expires());
         lastSequence = sequence;
     }
 
     /** Inserts record {@code i} at the head of its bucket, and unlinks any older record of the same key. */
     private void index(int i) {
+        if (isDrop(i)) {
+            return;
+        }
         int bucket = bucket(high[i]);
         next[i] = newest[bucket];
         newest[bucket] = i;
@@ -256,6 +279,8 @@ public final class GroupRecords {
         hintBytes = 0;
         containsBatch = false;
         blob = false;
+        dropRecords = false;
+        dropped.clear();
         return this;
     }
 
@@ -368,7 +393,38 @@ public final class GroupRecords {
     }
 
     public boolean isTombstone(int i) {
-        return flags[i] == TOMBSTONE;
+        return flags[i] == TOMBSTONE || flags[i] == PURGE;
+    }
+
+    /** Whether record {@code i} begins or ends a drop, and so belongs to no key. */
+    public boolean isDrop(int i) {
+        return flags[i] == DROP;
+    }
+
+    /** Whether record {@code i} changes a key for readers. The tombstones that finish a drop do not. */
+    public boolean changesKey(int i) {
+        return flags[i] >= TOMBSTONE;
+    }
+
+    /** Whether any record begins or ends a drop. */
+    public boolean hasDropRecords() {
+        return dropRecords;
+    }
+
+    /** The drops that begin in this group, in order. Must not be modified. */
+    public List<Dropped> dropped() {
+        return dropped;
+    }
+
+    /** Returns the drops that begin and end in this group, which has been appended to that segment. */
+    public DropChanges dropChanges(long segmentId) {
+        DropChanges changes = new DropChanges();
+        for (int i = 0; i < count; i++) {
+            if (isDrop(i)) {
+                changes.add(records, at[i], segmentId, offset(i));
+            }
+        }
+        return changes;
     }
 
     public long sequence(int i) {
@@ -407,7 +463,7 @@ public final class GroupRecords {
     }
 
     public boolean isBlob(int i) {
-        return !isTombstone(i) && (flags[i] & Location.BLOB) != 0;
+        return flags[i] >= 0 && (flags[i] & Location.BLOB) != 0;
     }
 
     /** Returns a copy of the value of put {@code i}. */

@@ -86,8 +86,10 @@ public final class HintProducer {
     void note(GroupRecords group) {
         RecordCursor record = new RecordCursor(); // a field would keep the group's buffer alive
         for (int i = 0; i < group.count(); i++) {
-            record.set(group.buffer(), group.at(i), group.offset(i), group.length(i));
-            current.add(record);
+            if (!group.isDrop(i)) {
+                record.set(group.buffer(), group.at(i), group.offset(i), group.length(i));
+                current.add(record);
+            }
         }
     }
 
@@ -129,10 +131,12 @@ public final class HintProducer {
      * Writes the hint of a segment that is being sealed.
      *
      * @param bytes an upper bound on the hint's size
+     * @param dropRecords the number of its records that belong to no key
      */
-    void make(ListedSegment sealed, long bytes) {
+    void make(ListedSegment sealed, long bytes, long dropRecords) {
         try (HintBuffer noted = take(sealed.id())) {
-            long records = sealed.maxSequence() - sealed.minSequence() + 1; // sequences in the log are consecutive
+            // Sequences in the log are consecutive.
+            long records = sealed.maxSequence() - sealed.minSequence() + 1 - dropRecords;
             attempt(() -> space.writeHint(sealed.id(), bytes, false, () -> {
                 SharedHeap.Lease heap = awaitHeap(bytes, records);
                 try (heap) {

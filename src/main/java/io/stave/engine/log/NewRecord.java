@@ -4,10 +4,11 @@ import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Location;
+import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** A record that has not been written yet: a put, a blob reference or a tombstone. */
+/** A record that has not been written yet: a put, a blob reference, a tombstone, or the beginning or end of a drop. */
 public abstract class NewRecord {
 
     public final KeyBytes key;
@@ -29,6 +30,12 @@ public abstract class NewRecord {
     final int valuePosition;
     final int valueLength;
 
+    /** The range of a drop that this record begins, or null. */
+    public @Nullable Bounds dropped;
+
+    /** Whether this is a tombstone for a key that is absent already, because of a drop. */
+    protected boolean purges;
+
     protected NewRecord(int kind, KeyBytes key, Fingerprint fingerprint, @Nullable ByteBuffer value, long expiry) {
         this.kind = (byte) kind;
         this.key = key;
@@ -42,7 +49,7 @@ public abstract class NewRecord {
 
     /** Whether the record sets a value, inline or as a blob. */
     public final boolean isPut() {
-        return kind != RecordFormat.TOMBSTONE;
+        return kind == RecordFormat.PUT || kind == RecordFormat.BLOB;
     }
 
     /** The encoded length of the record. */

@@ -143,8 +143,11 @@ public final class Sealer {
     }
 
     private void seal(SegmentAppender appender, ListedSegment entry) {
-        hints.make(entry, appender.segment().hint().pendingBytes());
-        manifestEditor.seal(entry);
+        hints.make(
+                entry,
+                appender.segment().hint().pendingBytes(),
+                appender.drops().records());
+        manifestEditor.seal(entry, appender.drops());
         appender.segment().seal(entry.digest());
     }
 

@@ -111,6 +111,17 @@ final class SegmentPreallocator {
         next = null;
     }
 
+    /** Gives up the next segment if its format allows no drops, and returns it. Otherwise returns null. */
+    @Nullable
+    SegmentAppender takeIfWithoutDrops() {
+        SegmentAppender prepared = next == null ? null : next.join();
+        if (prepared == null || prepared.header().allowsDrops()) {
+            return null;
+        }
+        next = null;
+        return prepared;
+    }
+
     /** Stops the worker and returns the unused preallocated segment, or null. */
     @Nullable
     SegmentAppender end() {
@@ -156,7 +167,8 @@ final class SegmentPreallocator {
      */
     private SegmentAppender create(long predecessor, long baseSequence, long capacity) throws IOException {
         long id = manifestEditor.newFileId();
-        SegmentHeader header = new SegmentHeader(manifestEditor.storeId(), id, baseSequence, predecessor);
+        SegmentHeader header = new SegmentHeader(
+                manifestEditor.storeId(), id, baseSequence, predecessor, false, manifestEditor.allowsDrops());
         SegmentAppender created = SegmentAppender.create(directory, header, capacity, retire, worker);
         try {
             directory.forceNames();

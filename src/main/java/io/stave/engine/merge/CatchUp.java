@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a store bounded if its processes exit before their background work is done: the keydir load with its cleanup,
- * merges, hints and the keydir image.
+ * drops, merges, hints and the keydir image.
  *
  * <p>An open that may have such work creates the file {@code BACKLOG}, which holds the current sequence. The process
  * deletes it when the work is done, or when it has run long enough to keep pace. If the file is still there after many
@@ -52,6 +52,7 @@ public final class CatchUp {
     private final BackgroundMerge merges;
     private final Sealer sealer;
     private final ImageSaver image;
+    private final UnfinishedDrops drops;
     private final StoreLog logger;
 
     /** When this process becomes long-lived, or null before the first pass. Confined to the merge worker. */
@@ -67,7 +68,14 @@ public final class CatchUp {
         static final int LENGTH = Long.BYTES + 1;
     }
 
-    public CatchUp(EngineContext store, Runnable awaitKeydir, BackgroundMerge merges, Sealer sealer, ImageSaver image) {
+    public CatchUp(
+            EngineContext store,
+            Runnable awaitKeydir,
+            BackgroundMerge merges,
+            Sealer sealer,
+            ImageSaver image,
+            UnfinishedDrops drops) {
+        this.drops = drops;
         this.store = store;
         this.directory = store.directory();
         this.awaitKeydir = awaitKeydir;
@@ -92,7 +100,7 @@ public final class CatchUp {
                     return;
                 }
                 write(new Backlog(sequence, true));
-            } else if (found == null && !undecided && !merges.isDue() && !image.isBehind()) {
+            } else if (found == null && !undecided && !merges.isDue() && !hasOtherWork()) {
                 return;
             } else if (found == null || found.sequence > sequence) {
                 write(new Backlog(sequence, false));
@@ -145,10 +153,18 @@ public final class CatchUp {
     private boolean run() throws IOException {
         logger.debug("catching up on background work that earlier processes did not finish", null);
         awaitKeydir.run();
+        drops.release();
         merges.catchUp();
+        if (drops.finish()) {
+            merges.catchUp();
+        }
         sealer.awaitHints();
         image.catchUp();
         return merges.isAllowed();
+    }
+
+    private boolean hasOtherWork() {
+        return image.isBehind() || !store.reads().drops().isEmpty();
     }
 
     private long afterPass(boolean idle) {
@@ -156,7 +172,7 @@ public final class CatchUp {
         if (longLivedAt == null) {
             longLivedAt = now + LONG_LIVED_NANOS;
         }
-        if (longLivedAt - now > 0 && (!idle || image.isBehind())) {
+        if (longLivedAt - now > 0 && (!idle || hasOtherWork())) {
             return longLivedAt - now;
         }
         delete();

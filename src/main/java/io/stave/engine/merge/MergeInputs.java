@@ -10,6 +10,7 @@ import io.stave.engine.disk.SegmentSizing;
 import io.stave.engine.log.EngineContext;
 import io.stave.engine.merge.MergePicker.Candidate;
 import io.stave.engine.merge.MergePicker.Tombstones;
+import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.ChangeRetention;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class MergeInputs {
 
     private final LiveSegments segments;
+    private final ReadPath reads;
     private final SegmentSizing sizing;
     private final DiskSpace space;
     private final InputDeleter deleter;
@@ -38,6 +40,7 @@ public final class MergeInputs {
 
     public MergeInputs(EngineContext store, InputDeleter deleter, CompressionPolicy compression) {
         this.segments = store.segments();
+        this.reads = store.reads();
         this.sizing = store.sizing();
         this.space = store.space();
         this.deleter = deleter;
@@ -75,9 +78,10 @@ public final class MergeInputs {
     /** Plans a background round that compresses or decompresses about one segment, within half of the free space. */
     MergePlan forConversion(MergeRoom room, LongFunction<@Nullable String> refused) throws IOException {
         boolean compress = compression.compresses();
+        LongFunction<@Nullable String> unavailable = orHome(refused);
         List<Segment> waiting = compression
                 .unconverted(compress)
-                .filter(segment -> refused.apply(segment.id()) == null)
+                .filter(segment -> unavailable.apply(segment.id()) == null)
                 .toList();
         long budget = waiting.isEmpty() ? 0 : compression.roomToConvert(compress, room);
         ToLongFunction<Segment> cost = input -> CompressionPolicy.bytesToCopy(input, compress);
@@ -106,13 +110,19 @@ public final class MergeInputs {
     }
 
     private List<Candidate> candidates(long retainAfter, LongFunction<@Nullable String> refused) {
+        LongFunction<@Nullable String> unavailable = orHome(refused);
         return segments.list().stream()
                 .map(segment -> new Candidate(
                         segment.stats(),
                         tombstones(segment, retainAfter),
                         compression.isStandalone(segment),
-                        refused.apply(segment.id())))
+                        unavailable.apply(segment.id())))
                 .toList();
+    }
+
+    private LongFunction<@Nullable String> orHome(LongFunction<@Nullable String> refused) {
+        Set<Long> homes = reads.drops().homes();
+        return id -> homes.contains(id) ? "it holds the record of an unfinished drop" : refused.apply(id);
     }
 
     private static Tombstones tombstones(Segment segment, long retainAfter) {

@@ -160,8 +160,8 @@ public final class MergePicker {
         if (!missing.isEmpty()) {
             throw new IllegalArgumentException("no such segments: " + missing);
         }
-        MergePicker picker =
-                new MergePicker(segments, one -> chosen == null || chosen.contains(one.id()) ? null : "not chosen");
+        MergePicker picker = new MergePicker(
+                segments, one -> chosen == null || chosen.contains(one.id()) ? one.refused : "not chosen");
         Set<Long> eligible = picker.eligible.stream().map(Candidate::id).collect(Collectors.toSet());
         List<Input> inputs = picker.inputs(candidate -> dropsTombstones(candidate, segments, eligible));
         List<Input> selected = inputs.stream()

@@ -75,6 +75,7 @@ public final class Merger {
     private final BackgroundErrorHandler errorHandler;
     private final Sweeper sweeper;
     private final MergeController controller;
+    private final UnfinishedDrops drops;
     private final DiskSpace space;
     private final StoreLog logger;
 
@@ -91,7 +92,9 @@ public final class Merger {
             InputDeleter deleter,
             MergeInputs inputs,
             Sweeper sweeper,
-            MergeController controller) {
+            MergeController controller,
+            UnfinishedDrops drops) {
+        this.drops = drops;
         this.store = store;
         this.directory = store.directory();
         this.manifestEditor = store.manifestEditor();
@@ -112,7 +115,14 @@ public final class Merger {
 
     /** Merges the chosen segments, or all if {@code chosen} is null. */
     public MergeReport merge(@Nullable Collection<Long> chosen) {
-        return reported(false, merged -> merge(chosen, merged)).report();
+        return reported(false, merged -> {
+                    drops.release();
+                    merge(chosen, merged);
+                    if (chosen == null && drops.finish()) {
+                        merge(null, merged); // their homes and tombstones
+                    }
+                })
+                .report();
     }
 
     /** Executes a background plan in one round. Skips inputs that have been merged since. */
@@ -276,13 +286,23 @@ public final class Merger {
         deleter.close();
     }
 
+    /** Merges these inputs, in a round for each side of the unfinished drops (I18). */
+    private void run(List<Segment> planned, @Nullable List<Segment> remaining, MergeCounters merged, Priority priority)
+            throws IOException {
+        for (List<Segment> side : store.reads().drops().separate(planned)) {
+            space.round().end();
+            runSide(side, remaining, merged, priority);
+        }
+    }
+
     /**
      * Merges these inputs. The round restarts without an input that is damaged or unreadable, and as a verbatim copy if
      * it exceeds its {@link OutputBudget}.
      *
      * @param remaining the unmerged inputs of a manual merge, or null in the background
      */
-    private void run(List<Segment> planned, @Nullable List<Segment> remaining, MergeCounters merged, Priority priority)
+    private void runSide(
+            List<Segment> planned, @Nullable List<Segment> remaining, MergeCounters merged, Priority priority)
             throws IOException {
         List<Segment> selected = new ArrayList<>(planned);
         boolean exceeded = false;

@@ -99,6 +99,10 @@ public final class Queries implements PublicationListener {
     @Override
     public void publishing(GroupRecords group) {
         index.publishing(group);
+        for (int i = 0; i < group.dropped().size(); i++) {
+            index.dropping(group.dropped().get(i).range());
+            sizes.dropping(group.dropped().get(i).range());
+        }
     }
 
     @Override

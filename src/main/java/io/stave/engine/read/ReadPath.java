@@ -11,6 +11,7 @@ import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.lock.LockOrder;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Overlay;
 import io.stave.engine.segments.ReaderEpoch;
@@ -46,18 +47,27 @@ public final class ReadPath {
      * @param overlay changes to consult before the keydir, or null
      * @param keydir the latest location of each key
      * @param segments the segments that those locations point into
+     * @param drops hide some of those locations
      */
-    public record View(@Nullable Overlay overlay, KeyDirectory keydir, LiveSegments segments) {
+    public record View(@Nullable Overlay overlay, KeyDirectory keydir, LiveSegments segments, Drops drops) {
 
         /** Looks up a key, filling {@code into} if it is present. */
         public boolean find(long high, int low, Key key, Location into) {
             if (overlay != null) {
                 Overlay.Result result = overlay.find(high, low, into);
                 if (result != Overlay.Result.UNKNOWN) {
-                    return result == Overlay.Result.PRESENT;
+                    return result == Overlay.Result.PRESENT && !hides(key, into);
                 }
             }
-            return keydir.find(high, low, key, into);
+            return findInKeydir(high, low, key, into);
+        }
+
+        private boolean findInKeydir(long high, int low, Key key, Location into) {
+            return keydir.find(high, low, key, into) && !hides(key, into);
+        }
+
+        private boolean hides(Key key, Location record) {
+            return !drops.isEmpty() && drops.hide(key, segments.get(record.segment), record.offset);
         }
 
         /**
@@ -77,7 +87,7 @@ public final class ReadPath {
     public ReadPath(ReadContext store, Counters counters) {
         this.directory = store.directory();
         this.epoch = store.epoch();
-        this.view = new View(null, store.keydir(), store.segments());
+        this.view = new View(null, store.keydir(), store.segments(), Drops.NONE);
         this.points = new PointReads(this, store, cold, counters);
         this.ahead = new ReadAhead(this, epoch, cold);
         this.deferred = new DeferredReads(this, store, counters);
@@ -114,7 +124,7 @@ public final class ReadPath {
     /**
      * Looks up a key's location in the keydir, in order to compare or replace it. The overlay is deliberately ignored:
      * while a batch is being published readers may see a newer record, but a merge must still repoint the keydir entry
-     * because snapshots use it.
+     * because snapshots use it. So are drops.
      */
     public boolean findPublished(long high, int low, Key key, Location into) {
         int slot = epoch.enter();
@@ -125,16 +135,29 @@ public final class ReadPath {
         }
     }
 
-    /**
-     * Like {@link #findPublished}, for callers that closing the store does not wait for. Throws if the store is closed.
-     */
-    public boolean findWhileOpen(long high, int low, Key key, Location into) {
+    /** Like {@link #findPublished}, but a key that a drop hides is absent. */
+    public boolean findVisible(long high, int low, Key key, Location into) {
         int slot = epoch.enter();
         try {
-            return view().keydir.find(high, low, key, into);
+            return view.findInKeydir(high, low, key, into);
         } finally {
             epoch.exit(slot);
         }
+    }
+
+    /** Like {@link #findVisible}, for callers that closing the store does not wait for. Throws if it is closed. */
+    public boolean findWhileOpen(long high, int low, Key key, Location into) {
+        int slot = epoch.enter();
+        try {
+            return view().findInKeydir(high, low, key, into);
+        } finally {
+            epoch.exit(slot);
+        }
+    }
+
+    /** The unfinished drops that reads see. */
+    public Drops drops() {
+        return view.drops;
     }
 
     public StoreDirectory directory() {
@@ -217,10 +240,10 @@ public final class ReadPath {
         return view.overlay;
     }
 
-    /** Installs or removes the overlay. Write leader only. */
-    public void overlay(@Nullable Overlay next) {
+    /** Installs or removes the overlay, and replaces the drops at the same instant. Write leader only. */
+    public void publish(@Nullable Overlay overlay, Drops drops) {
         View now = view;
-        view = new View(next, now.keydir, now.segments);
+        view = new View(overlay, now.keydir, now.segments, drops);
     }
 
     /** Rejects new reads. Reads in progress continue. */

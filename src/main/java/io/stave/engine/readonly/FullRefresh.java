@@ -108,7 +108,7 @@ final class FullRefresh {
     }
 
     private void pinLog(boolean thorough) throws IOException {
-        long[] ends = log.ends(unsealedSegments, manifest, thorough);
+        long[] ends = log.endsOfCurrent(unsealedSegments, manifest, thorough);
         for (int i = 0; i < ends.length; i++) {
             UnsealedSegment unsealed = unsealedSegments.get(i);
             if (ends[i] > unsealed.visibleEnd()) {
@@ -177,7 +177,7 @@ final class FullRefresh {
         for (SyncedPrefix part : parts) {
             UnsealedSegment unsealed = part.unsealed;
             ScanResult result = log.replay(unsealed, part.mapping, part.end, load.visitor(unsealed.id()));
-            unsealed.publish(part.end, Math.max(unsealed.lastPublished(), result.maxSequence()));
+            unsealed.publish(result);
             segments.add(Segment.synced(
                     directory,
                     unsealed.header().storeId(),

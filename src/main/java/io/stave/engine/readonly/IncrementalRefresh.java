@@ -12,6 +12,7 @@ import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.StoreFiles;
@@ -53,7 +54,7 @@ final class IncrementalRefresh {
     private record Tail(UnsealedSegment segment, Mapping mapping, long end) {}
 
     /** A tail that has been read. */
-    private record Step(Tail tail, long firstSequence, long lastSequence, long tombstoneBytes) {}
+    private record Step(Tail tail, ScanResult replayed, long lastSequence, long tombstoneBytes) {}
 
     IncrementalRefresh(
             StoreDirectory directory,
@@ -129,7 +130,7 @@ final class IncrementalRefresh {
             unsealedSegments.addAll(view.unsealed());
         }
         List<UnsealedSegment> unsealed = unsealed();
-        long[] ends = log.ends(unsealed, manifest, false);
+        long[] ends = log.endsOfCurrent(unsealed, manifest, false);
         List<Tail> tails = new ArrayList<>();
         for (UnsealedSegment segment : unsealedSegments) {
             ListedSegment entry = entry(segment);
@@ -199,7 +200,7 @@ final class IncrementalRefresh {
         ScanResult result = log.replay(
                 tail.segment, tail.mapping, tail.end, record -> tombstoneBytes[0] += changes.add(handle, record));
         long last = Math.max(tail.segment.lastPublished(), result.maxSequence());
-        return new Step(tail, result.minSequence(), last, tombstoneBytes[0]);
+        return new Step(tail, result, last, tombstoneBytes[0]);
     }
 
     boolean hasChanges() {
@@ -209,9 +210,10 @@ final class IncrementalRefresh {
     /**
      * Publishes all changes atomically and returns the new view.
      *
+     * @param beforeVisible receives the new drops before any reader does
      * @param retire runs a task once all current readers have left; used to release replaced mappings
      */
-    SecondaryView apply(Consumer<Runnable> retire) {
+    SecondaryView apply(Consumer<Drops> beforeVisible, Consumer<Runnable> retire) {
         long version = view.version();
         // Until the keydir is updated, ordered reads need the keys of both inputs and outputs.
         for (Segment segment : added) {
@@ -220,15 +222,19 @@ final class IncrementalRefresh {
         }
         for (Step step : steps) {
             extendSegment(step, retire);
-            step.tail.segment.publish(step.tail.end, step.lastSequence);
+            step.tail.segment.publish(step.replayed);
             version = Math.max(version, step.lastSequence);
         }
 
+        boolean sameDrops = !manifestChanged()
+                && steps.stream().allMatch(step -> step.replayed.drops().records() == 0);
+        Drops drops = sameDrops ? reads.drops() : SecondaryView.drops(manifest, unsealed(), version);
+        beforeVisible.accept(drops);
         if (overlay.count() > 0) {
-            reads.publish(new ReadPath.View(overlay, view.keydir(), view.segments()));
+            reads.publish(overlay, drops);
             overlay.applyTo(view.keydir(), view.segments());
-            reads.publish(new ReadPath.View(null, view.keydir(), view.segments()));
         }
+        reads.publish(null, drops);
         overlay.release();
         if (manifestChanged()) {
             removeGone(retire);
@@ -259,7 +265,7 @@ final class IncrementalRefresh {
                     step.tail.segment.id(),
                     step.tail.mapping,
                     step.tail.end,
-                    step.firstSequence,
+                    step.replayed.minSequence(),
                     step.lastSequence);
             view.segments().add(segment);
         } else {

@@ -3,6 +3,7 @@ package io.stave.engine.readonly;
 import io.stave.CorruptionException;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordVisitor;
 import io.stave.engine.format.segment.ScanResult;
@@ -20,6 +21,7 @@ import io.stave.engine.lock.Interrupts;
 import io.stave.engine.recovery.UnsealedLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -58,9 +60,20 @@ public final class LogTailer {
      *
      * @param unsealedSegments all unsealed segments, in id order
      * @param thorough whether to search past zeros to the end of each file, as recovery does
-     * @throws java.nio.file.NoSuchFileException if a segment has been deleted
+     * @throws NoSuchFileException if a segment has been deleted, or the MANIFEST must be read again
      * @throws CorruptionException if a header is corrupt or the chain of segments has a gap
      */
+    long[] endsOfCurrent(List<UnsealedSegment> unsealedSegments, Manifest manifest, boolean thorough)
+            throws IOException {
+        long[] ends = ends(unsealedSegments, manifest, thorough);
+        // The log may end a drop because of a merge that this MANIFEST lacks, and whose inputs have hidden keys (I18).
+        if (manifest.drops() != null && ManifestFile.generation(directory) != manifest.generation()) {
+            throw new NoSuchFileException(ManifestFile.NAME, null, "it has been replaced");
+        }
+        return ends;
+    }
+
+    /** Like {@link #endsOfCurrent}, for a caller that checks the MANIFEST itself. */
     public long[] ends(List<UnsealedSegment> unsealedSegments, Manifest manifest, boolean thorough) throws IOException {
         if (unsealedSegments.isEmpty()) {
             return new long[0];

@@ -83,7 +83,7 @@ final class ReadViewWalk implements StoredRecord {
         }
         hash.hash(record.buffer(), record.keyPosition(), record.keyLength(), fingerprint);
         key.at(record.buffer(), record.keyPosition(), record.keyLength());
-        boolean newest = reads.findPublished(fingerprint.high, fingerprint.low, key, location)
+        boolean newest = reads.findVisible(fingerprint.high, fingerprint.low, key, location)
                 && location.segment == segment.handle()
                 && location.offset == record.offset();
         if (!newest) {

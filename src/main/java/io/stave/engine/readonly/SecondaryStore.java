@@ -136,6 +136,7 @@ public final class SecondaryStore {
         ReadContext reading =
                 new ReadContext(directory, hash, view.keydir(), view.segments(), epoch, clock, events, blobFiles);
         this.reads = new ReadPath(reading, counters);
+        reads.publish(null, view.drops());
         this.completeFrom = completeFrom(view);
         this.changes = new StoreChanges.Store(
                 view.manifest().storeId(), new ReadOnlyChangeSource(this), reads, hash, blobFiles, clock, events);
@@ -343,12 +344,12 @@ public final class SecondaryStore {
     private boolean apply(IncrementalRefresh refresh, Manifest manifest) {
         long before = view.version();
         RetentionState retention = manifest.retention();
-        if (retention != null) {
-            completeFrom = retention.from();
-        }
+        long mergedAway = retention == null ? completeFrom : retention.from();
+        completeFrom = Math.max(mergedAway, reads.drops().lastSilent());
         halfRefreshed = true;
         refreshed = true;
-        view = includeDroppedDeletes(refresh.apply(reclaimer::retire));
+        view = includeDroppedDeletes(
+                refresh.apply(drops -> completeFrom = Math.max(mergedAway, drops.lastSilent()), reclaimer::retire));
         halfRefreshed = false;
         return refresh.hasChanges() || view.version() != before;
     }
@@ -356,7 +357,7 @@ public final class SecondaryStore {
     private boolean replace(SecondaryView previous, SecondaryView loaded) {
         SecondaryView next = includeDroppedDeletes(loaded);
         completeFrom = completeFrom(next);
-        reads.publish(new ReadPath.View(null, next.keydir(), next.segments()));
+        reads.publish(new ReadPath.View(null, next.keydir(), next.segments(), next.drops()));
         view = next;
 
         halfRefreshed = false;
@@ -381,7 +382,9 @@ public final class SecondaryStore {
     /** Older releases do not record what they dropped, so assume anything up to the current version. */
     private static long completeFrom(SecondaryView loaded) {
         RetentionState retention = loaded.manifest().retention();
-        return retention == null ? loaded.version() : retention.from();
+        return retention == null
+                ? loaded.version()
+                : Math.max(retention.from(), loaded.drops().lastSilent());
     }
 
     /** Every view published before this call contains all changes after the returned version. */
@@ -452,7 +455,7 @@ public final class SecondaryStore {
     public Stats peekStats() {
         ensureOpen();
         SecondaryView previous = view;
-        return stats.of(previous.keydir(), previous.segments(), previous.version());
+        return stats.of(previous.keydir(), previous.segments(), previous.version(), reads.drops());
     }
 
     private void ensureOpen() {

@@ -2,9 +2,11 @@ package io.stave.engine.readonly;
 
 import io.stave.engine.common.KeydirMemory;
 import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.segment.Drop;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.recovery.KeydirLoad;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import java.util.Collections;
@@ -52,6 +54,23 @@ record SecondaryView(
      */
     SecondaryView withMinVersion(long minVersion) {
         return new SecondaryView(manifest, memory, load, segments, listed, unsealed, Math.max(version, minVersion));
+    }
+
+    /** Returns the unfinished drops of this view. */
+    Drops drops() {
+        return drops(manifest, unsealed, version);
+    }
+
+    /** Returns those that a MANIFEST and the visible part of its unsealed segments have, up to this version. */
+    static Drops drops(Manifest manifest, List<UnsealedSegment> unsealed, long version) {
+        if (manifest.drops() == null) {
+            return Drops.NONE;
+        }
+        List<Drop> drops = manifest.unfinishedDrops();
+        for (UnsealedSegment segment : unsealed) {
+            drops = segment.drops().applyTo(drops);
+        }
+        return Drops.of(drops, version);
     }
 
     KeyDirectory keydir() {

@@ -1,5 +1,6 @@
 package io.stave.engine.readonly;
 
+import io.stave.engine.format.segment.DropChanges;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.ScanResult;
@@ -22,6 +23,7 @@ public final class UnsealedSegment {
     private long visibleEnd = SegmentHeader.LENGTH;
     private long lastPublished;
     private long synced;
+    private final DropChanges drops = new DropChanges();
     private long walked;
     private long lastWalked;
 
@@ -56,10 +58,17 @@ public final class UnsealedSegment {
         return lastPublished;
     }
 
-    /** Makes the records below {@code end} visible. */
-    public void publish(long end, long lastSequence) {
+    /** The drops that the visible records begin and end. */
+    DropChanges drops() {
+        return drops;
+    }
+
+    /** Makes the records visible that {@link LogTailer#replay} has read. */
+    public void publish(ScanResult replayed) {
+        long end = replayed.end();
         visibleEnd = end;
-        lastPublished = lastSequence;
+        lastPublished = Math.max(lastPublished, replayed.maxSequence());
+        drops.addAll(replayed.drops());
         shownOffset = replayedOffset;
         shownChecksum = replayedChecksum;
         if (walked < end) {

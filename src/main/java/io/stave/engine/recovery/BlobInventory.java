@@ -2,13 +2,16 @@ package io.stave.engine.recovery;
 
 import io.stave.CorruptionException;
 import io.stave.StoreIOException;
+import io.stave.engine.common.KeyBytes;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.blob.UploadJournal;
+import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ObsoleteFiles;
@@ -38,6 +41,7 @@ public final class BlobInventory {
     private final ObsoleteFiles obsoleteFiles;
     private final KeyDirectory keydir;
     private final LiveSegments segments;
+    private final Drops drops;
     private final long oldestUpload;
 
     private final Set<Long> files = new TreeSet<>();
@@ -51,8 +55,9 @@ public final class BlobInventory {
      * Must be called before the store accepts writes. Uploads started before {@code oldestUpload} (epoch milliseconds)
      * are discarded.
      */
-    BlobInventory(StoreDirectory directory, KeyDirectory keydir, LiveSegments segments, long oldestUpload)
+    BlobInventory(StoreDirectory directory, KeyDirectory keydir, LiveSegments segments, Drops drops, long oldestUpload)
             throws IOException {
+        this.drops = drops;
         this.directory = directory;
         this.logger = new StoreLog(directory.path());
         this.obsoleteFiles = new ObsoleteFiles(directory);
@@ -97,7 +102,8 @@ public final class BlobInventory {
         id.ifPresent(ids::add);
     }
 
-    private record Reference(BlobReference blob, long expiry) {}
+    /** {@code gone} is whether a silent drop hides the record, and its blob has been deleted already. */
+    private record Reference(BlobReference blob, long expiry, boolean gone) {}
 
     /** Reads the records between two passes over the keydir, because writers wait while it visits their stripe. */
     private Map<Long, Reference> readReferences() {
@@ -110,9 +116,9 @@ public final class BlobInventory {
         RecordReader reader = new RecordReader();
         Map<Long, Reference> references = new HashMap<>();
         for (Location location : locations) {
-            BlobReference blob = reference(location, reader);
-            if (blob != null) {
-                references.put(position(location), new Reference(blob, reader.expiry()));
+            Reference reference = reference(location, reader);
+            if (reference != null) {
+                references.put(position(location), reference);
             }
         }
         return references;
@@ -132,7 +138,7 @@ public final class BlobInventory {
         Reference read = references.get(position(location));
         if (read == null) {
             allKnown = false;
-        } else {
+        } else if (!read.gone) {
             live.add(location.segment, location.offset, read.blob, read.expiry);
             referenced.add(read.blob.id());
         }
@@ -141,16 +147,16 @@ public final class BlobInventory {
     /**
      * Returns a record's blob reference, or null if the record is unreadable. A get of its key will report the error.
      */
-    private @Nullable BlobReference reference(Location location, RecordReader reader) {
+    private @Nullable Reference reference(Location location, RecordReader reader) {
         Segment segment = segments.get(location.segment);
         if (segment == null) {
             return null;
         }
         try {
-            return BlobReference.decode(
-                    reader.value(segment, location.offset, location.length),
-                    segment.name(),
-                    Integer.toUnsignedLong(location.offset));
+            RecordCursor record = reader.copy(segment, location.offset, location.length, null);
+            BlobReference blob = BlobReference.decode(record.value(), segment.name(), record.offset());
+            boolean gone = !files.contains(blob.id()) && drops.hide(KeyBytes.of(record.key()), record.sequence());
+            return new Reference(blob, record.expiry(), gone);
         } catch (CorruptionException | StoreIOException e) {
             logger.warn(
                     segment.name() + ": the record at offset " + Integer.toUnsignedLong(location.offset)

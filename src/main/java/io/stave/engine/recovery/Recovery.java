@@ -22,6 +22,7 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.keydir.KeyHash;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.MergedFile;
@@ -162,7 +163,8 @@ public final class Recovery {
             map(next.storeId(), plan, mapped, !load.isDeferred());
             load.attach(mapped);
             LiveSegments segments = new LiveSegments(mapped);
-            BlobInventory blobs = new BlobInventory(directory, load.keydir(), segments, oldestUpload);
+            BlobInventory blobs = new BlobInventory(
+                    directory, load.keydir(), segments, Drops.of(next.unfinishedDrops(), 0), oldestUpload);
             if (!load.isDeferred()) {
                 blobs.reconcile().forEach(blobs::deleteBlob);
                 orphansDeleted.addAll(blobs.deleted());
@@ -201,6 +203,7 @@ public final class Recovery {
                 ? manifest.sequenceCeiling() + ManifestEditor.SEQUENCE_BLOCK
                 : ManifestEditor.ceilingAfterDroppingLog(manifest);
         Manifest next = manifest.withSegments(plan.segments())
+                .withDropsOf(plan.drops())
                 .withSequenceCeiling(sequenceCeiling)
                 .withSegmentIdCeiling(manifest.segmentIdCeiling() + ManifestEditor.SEGMENT_ID_BLOCK);
         install(next);
@@ -245,7 +248,8 @@ public final class Recovery {
         try {
             ManifestFile.install(directory, manifest);
         } catch (NoSpaceException e) {
-            if (!reserve.shrinkForManifest(manifest.segments().size())) {
+            long dropBytes = Drops.of(manifest.unfinishedDrops(), 0).bytes();
+            if (!reserve.shrinkForManifest(manifest.segments().size(), dropBytes)) {
                 throw e;
             }
             ManifestFile.install(directory, manifest);

@@ -69,6 +69,7 @@ final class RecoveryInspection {
                 log.dropped(),
                 log.behindCut(),
                 log.cuts(),
+                log.drops(),
                 orphans,
                 log.scanned(),
                 log.bytesScanned());

@@ -2,6 +2,7 @@ package io.stave.engine.recovery;
 
 import io.stave.RecoveryReport.Cut;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.DropChanges;
 import java.util.List;
 import java.util.Set;
 
@@ -13,6 +14,7 @@ import java.util.Set;
  * @param dropped listed segments to delete, because they are empty or follow a truncation point
  * @param behindCut the file names of those that follow a truncation point
  * @param cuts where the log is truncated
+ * @param drops the drops that the unsealed segments begin and end
  * @param orphans files that the MANIFEST does not list
  * @param scanned the number of unsealed segments scanned
  * @param bytesScanned the bytes scanned in them
@@ -24,6 +26,7 @@ record RecoveryPlan(
         List<String> behindCut,
         List<Cut> cuts,
 
+        DropChanges drops,
         List<String> orphans,
 
         int scanned,

@@ -4,6 +4,7 @@ import io.stave.CorruptionException;
 import io.stave.RecoveryReport;
 import io.stave.engine.common.ProgressMeter;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.DropChanges;
 import io.stave.engine.format.segment.RecordSearch;
 import io.stave.engine.format.segment.RecordVisitor;
 import io.stave.engine.format.segment.ScanResult;
@@ -48,6 +49,7 @@ public final class UnsealedLog {
     private final List<ListedSegment> dropped = new ArrayList<>();
     private final List<String> behindCut = new ArrayList<>();
     private final List<RecoveryReport.Cut> cuts = new ArrayList<>();
+    private final DropChanges drops = new DropChanges();
     private int scanned;
     private long bytesScanned;
 
@@ -73,6 +75,11 @@ public final class UnsealedLog {
     /** The file names of the segments after the truncation point. */
     List<String> behindCut() {
         return behindCut;
+    }
+
+    /** The drops that the kept segments begin and end. */
+    DropChanges drops() {
+        return drops;
     }
 
     /** Where the log is truncated. */
@@ -162,6 +169,7 @@ public final class UnsealedLog {
                         result.reason()));
             }
             if (result.records() > 0) {
+                drops.addAll(result.drops());
                 kept.add(ListedSegment.sealed(
                         storeId, id, result.end(), result.digest(), result.minSequence(), result.maxSequence()));
             } else {

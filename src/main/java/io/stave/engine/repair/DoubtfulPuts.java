@@ -1,7 +1,9 @@
 package io.stave.engine.repair;
 
+import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.segments.Drops;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
@@ -23,11 +25,13 @@ final class DoubtfulPuts {
         byKey.merge(ByteBuffer.wrap(put.key()), put, (a, b) -> a.version() > b.version() ? a : b);
     }
 
-    /** Returns those that no record supersedes once the plan has been executed. */
+    /** Returns those that no record or drop supersedes once the plan has been executed. */
     List<KeyRecord> newest(StoreDirectory directory, RepairPlan plan) throws IOException {
         if (!byKey.isEmpty()) {
             plan.walk(directory, file -> record -> supersede(record.key(), record.sequence()));
             plan.lostRecords().forEach(lost -> supersede(lost.key(), lost.version()));
+            Drops drops = plan.drops(directory, true);
+            byKey.values().removeIf(put -> drops.hide(KeyBytes.of(put.key()), put.version()));
         }
         return List.copyOf(byKey.values());
     }

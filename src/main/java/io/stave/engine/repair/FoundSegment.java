@@ -33,6 +33,10 @@ record FoundSegment(StoreId storeId, long id, @Nullable SegmentHeader header, lo
         return header != null && header.baseSequence() == 0;
     }
 
+    boolean allowsDrops() {
+        return header != null && header.allowsDrops();
+    }
+
     long baseSequence() {
         return header == null ? 0 : header.baseSequence();
     }

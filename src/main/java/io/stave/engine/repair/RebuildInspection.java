@@ -6,6 +6,7 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.StoreSecret;
 import io.stave.engine.format.segment.CompressedRecords;
+import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordSearch;
 import io.stave.engine.format.segment.ScanResult;
@@ -65,6 +66,9 @@ final class RebuildInspection {
     private final List<Damage> damages = new ArrayList<>();
     private final List<Rebuild.Leftover> leftovers = new ArrayList<>();
 
+    /** By sequence. A newer segment has the copy that an interrupted repair has made. */
+    private final Map<Long, Drop> drops = new TreeMap<>();
+
     private RebuildInspection(StoreDirectory directory, SegmentDiscovery files) {
         this.directory = directory;
         this.files = files;
@@ -88,6 +92,9 @@ final class RebuildInspection {
 
     private RepairPlan plan(String reason) throws IOException {
         leftovers.addAll(files.unidentified());
+        if (merged != null) {
+            merged.unfinishedDrops().forEach(drop -> drops.put(drop.sequence(), drop));
+        }
         NavigableMap<Long, FoundSegment> live = new TreeMap<>();
         List<FoundSegment> spares = new ArrayList<>();
         for (FoundSegment segment : files.segments().values()) {
@@ -211,11 +218,13 @@ final class RebuildInspection {
                 merges.shared(record.sequence());
             }
         });
+        salvage.drops().forEach(drop -> drops.put(drop.sequence(), drop));
         merges.add(segment, salvage, duplicates);
         if (salvage.kept() > 0) {
             warnings.found(segment, lastSequence);
         }
-        boolean redundant = duplicates.size() == salvage.kept();
+        boolean onlyDrops = salvage.kept() == 0 && scanned.entry.maxSequence() > 0;
+        boolean redundant = duplicates.size() == salvage.kept() && !onlyDrops;
         if (redundant && (scanned.damage == null || (!segment.isSealed() && !segment.isLog()))) {
             String why = salvage.kept() == 0 ? "it has no intact records" : "older segments have all its records";
             leftovers.add(new Rebuild.Leftover(segment.name(), why));
@@ -287,7 +296,7 @@ final class RebuildInspection {
     /** The new epoch and the unknown retention state reject all earlier resume tokens (I14). */
     private Manifest manifest() {
         Set<StoreId> stores = new LinkedHashSet<>();
-        long lastSequence = seen.max();
+        long lastSequence = drops.keySet().stream().reduce(seen.max(), Math::max);
         long lastId = files.lastId();
         if (merged != null) {
             stores.add(merged.storeId());
@@ -300,6 +309,9 @@ final class RebuildInspection {
         stores.remove(storeId);
         long ceiling = lastSequence + SEQUENCE_MARGIN;
         History history = new History(List.of(new History.Epoch(new SecureRandom().nextLong(), ceiling)));
+        boolean hasDropped = !drops.isEmpty()
+                || (merged != null && merged.drops() != null)
+                || files.segments().values().stream().anyMatch(FoundSegment::allowsDrops);
         // The ceiling also serves as a generation that is higher than the lost one.
         return new Manifest(
                 storeId,
@@ -310,6 +322,7 @@ final class RebuildInspection {
                 List.copyOf(stores),
                 intact,
                 null,
-                history);
+                history,
+                hasDropped ? List.copyOf(drops.values()) : null);
     }
 }

@@ -1,17 +1,20 @@
 package io.stave.engine.repair;
 
+import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.image.KeydirImage;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.io.WritableFile;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.MergedFile;
 import io.stave.engine.segments.SegmentWriter;
@@ -26,6 +29,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +49,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A lost record that a hint file lists is replaced by a tombstone with the same sequence, so that no older value of
  * its key resurfaces (I6). Without a hint file, an older value may.
+ *
+ * <p>The new segments omit what drops hide, since they are not in the order of the log. Drops that lose their home get
+ * a new one (I18).
  */
 public final class Repair {
 
@@ -56,9 +63,11 @@ public final class Repair {
 
     private final StoreDirectory directory;
     private final RepairPlan plan;
+    private final Drops drops;
     private long lastId;
 
-    private Repair(StoreDirectory directory, RepairPlan plan) {
+    private Repair(StoreDirectory directory, RepairPlan plan) throws IOException {
+        this.drops = plan.drops(directory, false);
         this.directory = directory;
         this.plan = plan;
         this.lastId = plan.manifest().segmentIdCeiling();
@@ -161,11 +170,12 @@ public final class Repair {
         if (!plan.undecided().isEmpty()) {
             segments.add(deleteUndecidedKeys(++lastId));
         }
+        List<Drop> unfinished = reserved.drops() == null ? null : rehome(segments);
         directory.forceNames();
         if (plan.rebuild() != null) {
             prepareForNewManifest();
         }
-        Manifest repaired = reserved.withSegments(segments);
+        Manifest repaired = reserved.withSegments(segments).withDrops(unfinished);
         ManifestFile.install(directory, repaired);
         MergedFile.write(directory, repaired, repaired.segmentIdCeiling());
         for (String name : plan.replaced()) {
@@ -183,8 +193,10 @@ public final class Repair {
      */
     private Manifest reserve() throws IOException {
         Manifest reserved = plan.manifest()
-                .withSegmentIdCeiling(
-                        lastId + plan.damages().size() + (plan.undecided().isEmpty() ? 0 : 1))
+                .withSegmentIdCeiling(lastId
+                        + plan.damages().size()
+                        + (plan.undecided().isEmpty() ? 0 : 1)
+                        + (drops.isEmpty() ? 0 : 1))
                 .withRetention(null);
         if (!reserved.segments().stream().allMatch(ListedSegment::isSealed)) {
             reserved = reserved.withSequenceCeiling(ManifestEditor.ceilingAfterDroppingLog(reserved));
@@ -206,6 +218,24 @@ public final class Repair {
             }
         }
         directory.forceNames();
+    }
+
+    /** Returns the drops, after adding a segment for those whose home is not among these. */
+    private List<Drop> rehome(List<ListedSegment> segments) throws IOException {
+        Set<Long> kept = segments.stream().map(ListedSegment::id).collect(Collectors.toSet());
+        if (kept.containsAll(drops.homes())) {
+            return drops.list();
+        }
+        directory.delete(SegmentNames.segment(++lastId)); // as in rewrite
+        List<Drop> all = new ArrayList<>();
+        try (SegmentWriter home =
+                SegmentWriter.createForDrops(directory, plan.manifest().storeId(), lastId)) {
+            for (Drop drop : drops.list()) {
+                all.add(kept.contains(drop.segmentId()) ? drop : home.appendDrop(drop));
+            }
+            segments.add(home.finish());
+        }
+        return all;
     }
 
     /** The tombstones take their sequences from the top of the skipped range. */
@@ -235,7 +265,8 @@ public final class Repair {
                 SegmentWriter.create(directory, storeId, id, damage.end(), dictionary, WritableFile::write)) {
             if (damage.kept() > 0) {
                 salvage.walk(record -> {
-                    if (!damage.isDuplicate(record.sequence())) {
+                    boolean hidden = !record.tombstone() && drops.hide(KeyBytes.of(record.key()), record.sequence());
+                    if (!damage.isDuplicate(record.sequence()) && !hidden) {
                         repaired.append(record);
                     }
                 });

@@ -3,9 +3,11 @@ package io.stave.engine.repair;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordVisitor;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.segments.Drops;
 import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -94,6 +96,33 @@ public record RepairPlan(
             new Salvage(directory, manifest.sequenceCeiling(), segment, end)
                     .walk(visitors.apply(SegmentNames.segment(segment.id())));
         }
+    }
+
+    /**
+     * Returns the drops that the MANIFEST lists, and those that begin in the segments to be replaced.
+     *
+     * @param withLog whether to add those of an intact log, which the next open finds
+     */
+    Drops drops(StoreDirectory directory, boolean withLog) throws IOException {
+        Map<Long, Drop> found = new TreeMap<>();
+        manifest.unfinishedDrops().forEach(drop -> found.put(drop.sequence(), drop));
+        for (ListedSegment segment : manifest.drops() == null ? List.<ListedSegment>of() : manifest.segments()) {
+            Damage damage = damages.stream()
+                    .filter(one -> one.segment().id() == segment.id())
+                    .findAny()
+                    .orElse(null);
+            if ((damage != null || (withLog && !segment.isSealed()))
+                    && directory.exists(SegmentNames.segment(segment.id()))) {
+                Salvage salvage = new Salvage(
+                        directory,
+                        manifest.sequenceCeiling(),
+                        segment,
+                        damage == null ? Salvage.WHOLE_FILE : damage.end());
+                salvage.walk(record -> {});
+                salvage.drops().forEach(drop -> found.putIfAbsent(drop.sequence(), drop));
+            }
+        }
+        return Drops.of(List.copyOf(found.values()), 0);
     }
 
     List<KeyRecord> undecided() {

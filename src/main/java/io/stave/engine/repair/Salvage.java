@@ -3,6 +3,7 @@ package io.stave.engine.repair;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.CompressedRecords;
+import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordSearch;
 import io.stave.engine.format.segment.RecordVisitor;
@@ -29,6 +30,7 @@ final class Salvage {
     private final List<Damage.Range> lost = new ArrayList<>();
     private Damage.@Nullable Range tail;
     private long kept;
+    private final List<Drop> drops = new ArrayList<>();
 
     /** {@code end} must be a batch boundary. */
     Salvage(StoreDirectory directory, long sequenceCeiling, ListedSegment segment, long end) {
@@ -41,6 +43,11 @@ final class Salvage {
     /** The number of valid records visited. */
     long kept() {
         return kept;
+    }
+
+    /** The drops that begin among them. A repair ignores their ends, since it may lose their tombstones. */
+    List<Drop> drops() {
+        return List.copyOf(drops);
     }
 
     /** The corrupt ranges between them. */
@@ -57,12 +64,14 @@ final class Salvage {
     void walk(RecordVisitor visitor) throws IOException {
         kept = 0;
         lost.clear();
+        drops.clear();
         try (ReadableFile file = directory.open(SegmentNames.segment(segment.id()))) {
             long length = file.length();
             long limit = Math.min(end, length);
             // The last record may itself end in zeros, so trailing zeros are read but not counted as lost.
             long used = end == WHOLE_FILE ? RecordSearch.dataEnd(file, 0) : limit;
             SegmentWalk walk = new SegmentWalk();
+            walk.reportDrops(drops::add);
             walk.open(file, segment.storeId(), segment.id(), SegmentHeader.LENGTH, limit);
             visit(walk, visitor, damage -> {
                 long at = walk.offset();

@@ -124,7 +124,17 @@ public final class ChangeRetention {
         }
     }
 
-    /** Records that a merge is about to drop deletes or expired values with sequences up to this one. */
+    /** Whether deletes are retained now. */
+    public boolean isOn() {
+        mutex.lock();
+        try {
+            return keeps(clock.forDropping());
+        } finally {
+            mutex.unlock();
+        }
+    }
+
+    /** Records that a merge or a silent drop is about to remove keys without a trace, up to this sequence. */
     public void dropping(long sequence) {
         mutex.lock();
         try {

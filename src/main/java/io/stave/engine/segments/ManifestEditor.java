@@ -9,6 +9,7 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.manifest.RetentionState;
+import io.stave.engine.format.segment.DropChanges;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
@@ -68,6 +69,7 @@ public final class ManifestEditor {
 
     private volatile long sequenceCeiling;
     private volatile History history;
+    private volatile boolean allowsDrops;
 
     /** Whether the current epoch covers sequences skipped by a crash and has not been persisted yet. */
     private volatile boolean epochPending;
@@ -94,6 +96,7 @@ public final class ManifestEditor {
         this.nextSegmentId = nextSegmentId;
         this.sequenceCeiling = manifest.sequenceCeiling();
         this.history = manifest.history();
+        this.allowsDrops = manifest.drops() != null;
     }
 
     /**
@@ -255,8 +258,19 @@ public final class ManifestEditor {
     }
 
     /** Replaces an fsynced segment's active entry with a sealed one. */
-    public void seal(ListedSegment sealed) {
-        edit(m -> m.with(sealed));
+    public void seal(ListedSegment sealed, DropChanges drops) {
+        edit(m -> m.with(sealed).withDropsOf(drops));
+    }
+
+    /** Switches to the format that older releases refuse. They would serve dropped keys. */
+    public void allowDrops() {
+        if (!allowsDrops()) {
+            edit(m -> m.next().withDrops(m.unfinishedDrops()));
+        }
+    }
+
+    public boolean allowsDrops() {
+        return allowsDrops;
     }
 
     /** Removes an empty segment. */
@@ -333,6 +347,7 @@ public final class ManifestEditor {
             edited = true;
             sequenceCeiling = next.sequenceCeiling();
             history = next.history();
+            allowsDrops = next.drops() != null;
             epochPending = false;
         } finally {
             mutex.unlock();

@@ -1,6 +1,7 @@
 package io.stave.engine.segments;
 
 import io.stave.engine.format.segment.Digest;
+import io.stave.engine.format.segment.DropChanges;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentLink;
@@ -50,6 +51,7 @@ public final class SegmentAppender implements Closeable {
     private final Consumer<Mapping> retire;
     private final Digest digest;
     private final ZerosAhead zeros;
+    private final DropChanges drops = new DropChanges();
 
     // Appending thread only.
     private long capacity;
@@ -177,6 +179,11 @@ public final class SegmentAppender implements Closeable {
 
     public Digest digest() {
         return digest;
+    }
+
+    /** The drops that the appended records begin and end. */
+    public DropChanges drops() {
+        return drops;
     }
 
     public boolean isEmpty() {

@@ -4,6 +4,7 @@ import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.CompressedRecords;
 import io.stave.engine.format.segment.Digest;
+import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentCompression;
@@ -88,10 +89,28 @@ public final class SegmentWriter implements Closeable {
             @Nullable Dictionary dictionary,
             Output output)
             throws IOException {
+        SegmentHeader header = new SegmentHeader(storeId, id, 0, 0, dictionary != null, false);
+        return create(directory, header, expected, dictionary, output);
+    }
+
+    /** Creates a file for {@link #appendDrop}. */
+    public static SegmentWriter createForDrops(StoreDirectory directory, StoreId storeId, long id) throws IOException {
+        return create(directory, new SegmentHeader(storeId, id, 0, 0, false, true), BUFFER, null, WritableFile::write);
+    }
+
+    private static SegmentWriter create(
+            StoreDirectory directory,
+            SegmentHeader header,
+            long expected,
+            @Nullable Dictionary dictionary,
+            Output output)
+            throws IOException {
+        StoreId storeId = header.storeId();
+        long id = header.segmentId();
         // Allocate before creating the file, in case memory runs out.
         int bytes = (int) Math.max(SegmentHeader.LENGTH + recordLength(dictionary), Math.min(BUFFER, expected));
         ByteBuffer buffer = ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
-        buffer.put(new SegmentHeader(storeId, id, 0, 0, dictionary != null).encode());
+        buffer.put(header.encode());
         SegmentWriter writer =
                 new SegmentWriter(storeId, id, directory.create(SegmentNames.segment(id)), buffer, output, dictionary);
         writer.appendDictionary(); // fits into the buffer, so it cannot fail
@@ -174,6 +193,15 @@ public final class SegmentWriter implements Closeable {
         RecordFormat.putHeader(buffer, at, RecordFormat.TOMBSTONE, 0, sequence, keyLength, 0);
         buffer.put(RecordFormat.keyOffset(at, 0), key, keyPosition, keyLength);
         add(at, length, RecordFormat.checksum(buffer, at, length), sequence);
+    }
+
+    /** Appends a copy of a drop's record, and returns the drop with this segment as its home. */
+    public Drop appendDrop(Drop drop) throws IOException {
+        int at = reserve(drop.length());
+        Drop moved = new Drop(drop.range(), drop.silent(), drop.sequence(), id, length());
+        drop.encode(buffer, at);
+        add(at, drop.length(), RecordFormat.checksum(buffer, at, drop.length()), drop.sequence());
+        return moved;
     }
 
     /** Makes room for a record and returns its position in the buffer. */

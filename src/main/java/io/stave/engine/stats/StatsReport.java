@@ -9,6 +9,7 @@ import io.stave.engine.disk.MergeController;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.merge.Merger;
 import io.stave.engine.query.Queries;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.PinnedFiles;
@@ -51,7 +52,8 @@ public final class StatsReport {
             WriteQueue writeQueue,
             Merger merger,
             Queries queries,
-            MergeController controller) {
+            MergeController controller,
+            Drops drops) {
         return of(
                 keydir,
                 segments,
@@ -72,11 +74,12 @@ public final class StatsReport {
                 queries.indexStats(),
                 queries.sizeStats(),
                 queries.snapshots().transactionStats(counters.transactions),
-                new Stats.BackPressure(controller.lastWaitNanos(), controller.totalWaitNanos()));
+                new Stats.BackPressure(controller.lastWaitNanos(), controller.totalWaitNanos()),
+                drops);
     }
 
     /** Returns the statistics of a read-only store. */
-    public Stats of(KeyDirectory keydir, LiveSegments segments, long version) {
+    public Stats of(KeyDirectory keydir, LiveSegments segments, long version, Drops drops) {
         return of(
                 keydir,
                 segments,
@@ -90,7 +93,8 @@ public final class StatsReport {
                 NO_INDEX,
                 NO_SIZES,
                 counters.transactions.stats(0, 0),
-                NO_PRESSURE);
+                NO_PRESSURE,
+                drops);
     }
 
     private Stats of(
@@ -106,7 +110,8 @@ public final class StatsReport {
             Stats.RangeIndex index,
             Stats.Sizes sizes,
             Stats.Transactions transactions,
-            Stats.BackPressure backPressure) {
+            Stats.BackPressure backPressure,
+            Drops drops) {
         List<SegmentStats> list = segments.list().stream().map(Segment::stats).toList();
         return new Stats(
                 Instant.now(),
@@ -131,7 +136,8 @@ public final class StatsReport {
                 recovery.get(),
                 index,
                 sizes,
-                transactions);
+                transactions,
+                drops.list().size());
     }
 
     private Stats.Space space(LiveSegments segments, List<SegmentStats> list, long pinnedBySnapshots) {

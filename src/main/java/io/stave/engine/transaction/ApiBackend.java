@@ -48,10 +48,11 @@ final class ApiBackend implements Backend {
     }
 
     @Override
-    public boolean commit(Map<ByteBuffer, BufferedWrite> writes, WriteOptions options, Runnable onAdmission) {
+    public boolean commit(WriteBuffer writes, WriteOptions options, Runnable onAdmission) {
         Batch batch = new Batch();
         versions.forEach(batch::require);
-        writes.forEach((key, write) -> {
+        writes.dropped().forEach(range -> batch.dropRange(range.from(), range.to()));
+        writes.all().forEach((key, write) -> {
             byte[] value = write.value();
             if (value == null) {
                 batch.delete(key);

@@ -3,8 +3,6 @@ package io.stave.engine.transaction;
 import io.stave.WriteOptions;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.read.VersionedValue;
-import java.nio.ByteBuffer;
-import java.util.Map;
 
 /** The store as one {@link TransactionAttempt} uses it. It remembers the attempt's reads in order to validate them. */
 sealed interface Backend extends AutoCloseable permits EngineBackend, ApiBackend {
@@ -39,7 +37,7 @@ sealed interface Backend extends AutoCloseable permits EngineBackend, ApiBackend
      *
      * @param onAdmission may be run as soon as later commits are ordered after this one
      */
-    boolean commit(Map<ByteBuffer, BufferedWrite> writes, WriteOptions options, Runnable onAdmission);
+    boolean commit(WriteBuffer writes, WriteOptions options, Runnable onAdmission);
 
     /** Whether a read has seen a write that was not acknowledged yet. */
     boolean hasReadPending();

@@ -52,7 +52,7 @@ sealed class EngineBackend implements Backend permits SnapshotBackend {
     }
 
     StoreRange published(Bounds bounds) {
-        return context.ranges().apply(bounds);
+        return context.range(bounds);
     }
 
     @Override
@@ -78,12 +78,17 @@ sealed class EngineBackend implements Backend permits SnapshotBackend {
     }
 
     @Override
-    public boolean commit(Map<ByteBuffer, BufferedWrite> writes, WriteOptions options, Runnable onAdmission) {
+    public boolean commit(WriteBuffer writes, WriteOptions options, Runnable onAdmission) {
         Durability asked = options.durability();
         Durability durability = asked == null ? context.store().durability() : asked;
+        List<Write> records = new ArrayList<>(writes.all().size());
+        List<Bounds> dropped = writes.dropped();
+        if (!dropped.isEmpty()) {
+            boolean silent = context.drops().admit();
+            dropped.forEach(range -> records.add(Write.drop(range, silent, durability)));
+        }
         long now = context.clock().now();
-        List<Write> records = new ArrayList<>(writes.size());
-        for (Map.Entry<ByteBuffer, BufferedWrite> write : writes.entrySet()) {
+        for (Map.Entry<ByteBuffer, BufferedWrite> write : writes.all().entrySet()) {
             byte[] key = write.getKey().array();
             byte[] value = write.getValue().value();
             if (isUpdate && value != null && context.isBlobLength().test(value.length)) {

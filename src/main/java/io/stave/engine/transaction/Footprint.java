@@ -40,7 +40,7 @@ final class Footprint {
         ReadSet ranges = attempt.rangesRead();
         return new Footprint(
                 union(attempt.keysRead(), ranges == null ? List.of() : ranges.parts(wholeRanges)),
-                union(attempt.keysWritten(), List.of()));
+                union(attempt.keysWritten(), attempt.writes().dropped()));
     }
 
     /** At most {@link #MAX_OUTLINE_RANGES} ranges that cover the reads. */

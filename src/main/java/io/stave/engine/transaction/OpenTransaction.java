@@ -59,7 +59,7 @@ public final class OpenTransaction {
         try (attempt) {
             backend.ensureOpen();
             attempt.checkSize();
-            if (!attempt.keysWritten().isEmpty() && !write(durability)) {
+            if (!attempt.writes().isEmpty() && !write(durability)) {
                 counters.conflicts.increment();
                 throw conflict();
             }

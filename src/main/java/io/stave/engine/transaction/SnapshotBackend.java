@@ -4,6 +4,7 @@ import io.stave.Isolation;
 import io.stave.Range;
 import io.stave.WriteOptions;
 import io.stave.engine.log.KeyChange;
+import io.stave.engine.query.range.MergedKeys;
 import io.stave.engine.query.range.StoreRange;
 import io.stave.engine.query.snapshot.SnapshotHandle;
 import io.stave.engine.read.VersionedValue;
@@ -13,8 +14,8 @@ import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Runs the attempt of a handle, which reads from a snapshot. Its commit has the same kind of condition as a function's.
@@ -73,10 +74,8 @@ final class SnapshotBackend extends EngineBackend {
     }
 
     @Override
-    public boolean commit(Map<ByteBuffer, BufferedWrite> writes, WriteOptions options, Runnable onAdmission) {
-        if (!serializable) {
-            writes.keySet().forEach(key -> reads().require(key.array(), snapshot.versioned(key.array(), false)));
-        } else if (reads().hasRanges() && !watchRanges()) {
+    public boolean commit(WriteBuffer writes, WriteOptions options, Runnable onAdmission) {
+        if (serializable ? reads().hasRanges() && !watchRanges() : !watchWrites(writes)) {
             return false;
         }
         closeSnapshot(); // or the commit would add undo entries for it
@@ -93,6 +92,31 @@ final class SnapshotBackend extends EngineBackend {
             }
         }
         return true;
+    }
+
+    /** Returns false if a range that is to be dropped has already been written. */
+    private boolean watchWrites(WriteBuffer writes) {
+        long begun = snapshot.version();
+        for (ByteBuffer key : writes.all().keySet()) {
+            reads().require(key.array(), snapshot.versioned(key.array(), false), begun);
+        }
+        reads().ignoreClock();
+        for (Bounds range : writes.dropped()) {
+            if (hasLaterWrite(reads().watchWhole(range), range) || hasLaterRecord(range, begun)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Reads only the newer segments. A tombstone counts if it has changed something, unlike those of an older drop. */
+    private boolean hasLaterRecord(Bounds range, long begun) {
+        Predicate<MergedKeys> harmless =
+                newest -> newest.sequence() <= begun || (newest.tombstone() && !snapshot.contains(newest.key()));
+        return context.reads().drops().list().stream()
+                        .anyMatch(
+                                drop -> drop.sequence() > begun && drop.range().overlaps(range))
+                || context.keys().walkRecords(range, segment -> segment.maxSequence() > begun, harmless) != null;
     }
 
     /** A group counts as pending for a moment after it is published, so the snapshot may already have its writes. */

@@ -8,6 +8,7 @@ import io.stave.Stave;
 import io.stave.Transaction;
 import io.stave.WriteOptions;
 import io.stave.engine.common.ExpiryClock;
+import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.read.ValueChannel;
 import io.stave.engine.read.VersionedValue;
@@ -168,6 +169,16 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
         return keys.size();
     }
 
+    /** Buffers a drop, which reads nothing. */
+    public void dropRange(byte @Nullable [] from, byte @Nullable [] to) {
+        ensureUsable();
+        Bounds range = Bounds.toDrop(from, to);
+        if (!range.isEmpty()) {
+            grow(Drop.length(range));
+            writes.drop(range);
+        }
+    }
+
     // ---- for the retry loop
 
     /** Runs the function, and then closes its cursors and rejects all further reads and writes. */
@@ -255,10 +266,10 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
 
     /** Returns false after a conflict. Otherwise the writes, and everything that was read, are acknowledged. */
     boolean commit(WriteOptions options, Runnable onAdmission) {
-        if (writes.all().isEmpty() && !reads.isEmpty()) {
+        if (writes.isEmpty() && !reads.isEmpty()) {
             return validate(onAdmission);
         }
-        return !inconsistent && backend.commit(writes.all(), options, onAdmission);
+        return !inconsistent && backend.commit(writes, options, onAdmission);
     }
 
     /** Like {@link #commit}, without the writes. */
@@ -270,7 +281,7 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
             onAdmission.run();
             return awaitPending();
         }
-        return backend.commit(Map.of(), WriteOptions.defaults(), onAdmission);
+        return backend.commit(new WriteBuffer(), WriteOptions.defaults(), onAdmission);
     }
 
     /** See {@link Backend#hasReadPending}. */

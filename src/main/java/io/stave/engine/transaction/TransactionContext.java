@@ -3,14 +3,15 @@ package io.stave.engine.transaction;
 import io.stave.Stave;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
+import io.stave.engine.query.range.LiveKeys;
 import io.stave.engine.query.range.StoreRange;
 import io.stave.engine.query.snapshot.SnapshotHandle;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.write.DropAdmission;
 import io.stave.engine.write.WriteQueue;
 import io.stave.engine.write.WriteRequest;
 import io.stave.internal.Bounds;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -18,7 +19,7 @@ import java.util.function.Supplier;
 /**
  * What transactions need from an open store. Thread-safe.
  *
- * @param ranges returns the published keys within some bounds
+ * @param keys the source of the published keys
  * @param snapshots opens the snapshot of a handle
  * @param published returns the sequence up to which all writes are visible
  * @param submit applies a request, and waits for its group
@@ -30,12 +31,23 @@ public record TransactionContext(
         ReadPath reads,
         ExpiryClock clock,
         EventDispatcher events,
-        Function<Bounds, StoreRange> ranges,
+        LiveKeys keys,
         Supplier<SnapshotHandle> snapshots,
         LongSupplier published,
         Consumer<WriteRequest> submit,
         IntPredicate isBlobLength,
+        DropAdmission drops,
         TurnQueue turns) {
+
+    /** Returns the published keys within some bounds. */
+    StoreRange range(Bounds bounds) {
+        return new StoreRange(
+                () -> {
+                    keys.ensureOpen();
+                    return keys;
+                },
+                bounds);
+    }
 
     /** Implemented by the engine, but not by an application's implementation of {@link Stave}. */
     public interface Source {

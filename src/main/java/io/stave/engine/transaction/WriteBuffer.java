@@ -1,13 +1,14 @@
 package io.stave.engine.transaction;
 
+import io.stave.engine.format.segment.Drop;
 import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.NavigableSet;
-import java.util.TreeMap;
+import java.util.Objects;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -25,8 +26,19 @@ final class WriteBuffer {
     /** The keys of the puts. Built for the first cursor, so that other transactions do not sort. */
     private @Nullable NavigableSet<byte[]> sortedPuts;
 
-    /** Disjoint and not adjacent, by lower bound. */
-    private @Nullable NavigableMap<byte[], Bounds> hidden;
+    private @Nullable Intervals hidden;
+
+    /** The commit drops these first. That is in order, because a drop removes the earlier puts in its range. */
+    private @Nullable Intervals dropped;
+
+    boolean isEmpty() {
+        return writes.isEmpty() && dropped == null;
+    }
+
+    /** The ranges to drop before {@link #all} is written. */
+    List<Bounds> dropped() {
+        return dropped == null ? List.of() : List.copyOf(dropped.ranges());
+    }
 
     /** The writes in the order of their keys' first writes. Must not be modified. */
     Map<ByteBuffer, BufferedWrite> all() {
@@ -38,14 +50,20 @@ final class WriteBuffer {
         return bytes;
     }
 
+    /** Returns a key's write, which is a delete if the key was dropped, or null. */
     @Nullable
     BufferedWrite get(byte[] key) {
+        BufferedWrite written = written(key);
+        return written == null && dropped != null && dropped.contains(key) ? BufferedWrite.DELETE : written;
+    }
+
+    private @Nullable BufferedWrite written(byte[] key) {
         return writes.isEmpty() ? null : writes.get(ByteBuffer.wrap(key));
     }
 
     /** By how much {@link #put} would change {@link #bytes}. */
     long growth(byte[] key, BufferedWrite write) {
-        BufferedWrite replaced = get(key);
+        BufferedWrite replaced = written(key);
         return write.bytes(key.length) - (replaced == null ? 0 : replaced.bytes(key.length));
     }
 
@@ -86,44 +104,28 @@ final class WriteBuffer {
         return sorted;
     }
 
-    /** Records that all keys of the store in this interval have been written. The attempt must have read it. */
+    /** Drops a range that is not empty. It is retained. */
+    void drop(Bounds range) {
+        for (byte[] key = firstPut(range); key != null; key = firstPut(range)) {
+            bytes -= Objects.requireNonNull(writes.remove(ByteBuffer.wrap(key))).bytes(key.length);
+            Objects.requireNonNull(sortedPuts).remove(key);
+        }
+        dropped = dropped == null ? new Intervals() : dropped;
+        dropped.add(range);
+        bytes += Drop.length(range);
+        hide(range);
+    }
+
+    /** Records that all keys of the store in this interval have been written. The attempt has read or dropped it. */
     void hide(Bounds interval) {
-        if (writes.isEmpty() || interval.isEmpty()) {
-            return;
+        if (!isEmpty() && !interval.isEmpty()) {
+            hidden = hidden == null ? new Intervals() : hidden;
+            hidden.add(interval);
         }
-        if (hidden == null) {
-            hidden = new TreeMap<>(Arrays::compareUnsigned);
-        }
-        Bounds joined = interval;
-        for (Bounds other = lastUpTo(hidden, joined.to());
-                other != null && other.touches(joined);
-                other = lastUpTo(hidden, joined.to())) {
-            hidden.remove(other.from());
-            joined = joined.span(other);
-        }
-        hidden.put(joined.from(), joined);
     }
 
     /** Returns the bounds without the hidden interval that they start in, if any. The result may be empty. */
     Bounds unhidden(Bounds bounds) {
-        Bounds interval = hidden == null ? null : lastUpTo(hidden, bounds.descending() ? bounds.to() : bounds.from());
-        if (interval == null) {
-            return bounds;
-        }
-        if (bounds.descending()) {
-            return Bounds.compare(bounds.to(), interval.to()) <= 0
-                    ? new Bounds(bounds.from(), interval.from(), true)
-                    : bounds;
-        }
-        byte[] end = interval.to();
-        if (end == null) {
-            return new Bounds(bounds.from(), bounds.from(), false);
-        }
-        return Bounds.compare(bounds.from(), end) < 0 ? new Bounds(end, bounds.to(), false) : bounds;
-    }
-
-    private static @Nullable Bounds lastUpTo(NavigableMap<byte[], Bounds> intervals, byte @Nullable [] key) {
-        Map.Entry<byte[], Bounds> last = key == null ? intervals.lastEntry() : intervals.floorEntry(key);
-        return last == null ? null : last.getValue();
+        return hidden == null ? bounds : hidden.skipStart(bounds);
     }
 }

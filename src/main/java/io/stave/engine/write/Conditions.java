@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A condition is checked against the key's latest record, which is either pending in an unpublished group or
  * referenced by the keydir. A result that depends on a pending record is returned only after that group has finished,
- * and is re-evaluated if the group fails.
+ * and is re-evaluated if the group fails. A pending drop counts as a tombstone of each key in its range.
  *
  * <p>The keydir does not store versions, so the version of a published record is read before the lock is taken, which
  * keeps disk reads out of the critical section. Under the lock, that version is still current if the key's location is
@@ -105,11 +105,21 @@ final class Conditions {
         if (write.condition == Write.Condition.ALWAYS) {
             return Decision.APPLY;
         }
+        GroupQueue.PendingDrop drop = groups.findDrop(write.high, write.low, write.key);
+        if (drop != null) {
+            boolean applies = write.condition == Write.Condition.VERSION
+                    && matches(write, 0)
+                    && drop.sequence() <= write.lastDropAllowed;
+            return new Decision(applies, !applies, false, drop.group());
+        }
+        if (write.lastDropAllowed != Long.MAX_VALUE && reads.drops().hide(write.key, write.lastDropAllowed)) {
+            return Decision.REFUSE;
+        }
         WriteGroup pending = groups.find(write.high, write.low);
         if (pending != null) {
             return evaluatePending(write, pending);
         }
-        boolean there = reads.findPublished(write.high, write.low, write.key, found);
+        boolean there = reads.findVisible(write.high, write.low, write.key, found);
         if (write.condition == Write.Condition.PRESENT) {
             if (!there) {
                 return Decision.REFUSE;

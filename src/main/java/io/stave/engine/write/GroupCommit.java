@@ -10,6 +10,7 @@ import io.stave.engine.common.NoInline;
 import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.disk.MergeController;
 import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.format.segment.DropChanges;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.lock.Leadership;
 import io.stave.engine.log.ActiveLog;
@@ -17,6 +18,7 @@ import io.stave.engine.log.EngineContext;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.log.PeriodicSync;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.Segment;
@@ -149,9 +151,11 @@ public final class GroupCommit {
                 log.force();
                 group.forceNanos = System.nanoTime() - start;
             }
-            if (!keydirLoaded.getAsBoolean()) {
+            boolean loading = !keydirLoaded.getAsBoolean();
+            if (loading) {
                 loadSlots(records);
             }
+            keydirUpdater.keydirIsLoading(loading);
             NoInline.run(() -> publish(records, segment));
             garbage.accept(keydirUpdater.takeGarbage());
             if (force) {
@@ -174,7 +178,8 @@ public final class GroupCommit {
     /** A keydir that is still loading looks keys up in its image. That must not read the disk under the lock. */
     private void loadSlots(GroupRecords group) {
         for (int i = 0; i < group.count(); i++) {
-            boolean unused = reads.findPublished(group.high(i), group.low(i), group.key(i), present);
+            boolean unused =
+                    !group.isDrop(i) && reads.findPublished(group.high(i), group.low(i), group.key(i), present);
         }
     }
 
@@ -187,10 +192,12 @@ public final class GroupCommit {
         boolean complete = false;
         try {
             keydirUpdater.publishing(group, segment);
-            if (group.hasBatch()) {
-                reads.overlay(group.changes(segment.handle()));
+            if (group.hasDropRecords()) {
+                publishWithDrops(group, segment);
+            } else if (group.hasBatch()) {
+                reads.publish(group.changes(segment.handle()), reads.drops());
                 publishEach(group, segment);
-                reads.overlay(null);
+                reads.publish(null, reads.drops());
             } else {
                 publishEach(group, segment);
             }
@@ -201,6 +208,16 @@ public final class GroupCommit {
         }
     }
 
+    /** A drop begins together with the overlay. It ends only once its tombstones have removed the hidden keys (I18). */
+    private void publishWithDrops(GroupRecords group, Segment segment) {
+        DropChanges changes = group.dropChanges(segment.id());
+        Drops begun = reads.drops().withBegun(changes);
+        manifestEditor.retention().dropping(begun.lastSilent());
+        reads.publish(group.changes(segment.handle()), begun);
+        publishEach(group, segment);
+        reads.publish(null, begun.withoutEnded(changes, group.lastSequence()));
+    }
+
     private void publishEach(GroupRecords group, Segment segment) {
         for (int i = 0; i < group.count(); i++) {
             if (i % ReadPath.PREFETCH_BATCH == 0) {
@@ -209,7 +226,7 @@ public final class GroupCommit {
             int length = group.length(i);
             if (group.isTombstone(i)) {
                 keydirUpdater.delete(group.high(i), group.low(i), group.key(i), segment, length);
-            } else {
+            } else if (!group.isDrop(i)) {
                 keydirUpdater.put(
                         group.high(i),
                         group.low(i),
@@ -241,7 +258,8 @@ public final class GroupCommit {
         }
         if (!blobs.isEmpty()) {
             for (int i = 0; i < group.count(); i++) {
-                if (reads.findPublished(group.high(i), group.low(i), group.key(i), present)
+                if (!group.isDrop(i)
+                        && reads.findPublished(group.high(i), group.low(i), group.key(i), present)
                         && (present.flags & Location.BLOB) != 0) {
                     return true;
                 }

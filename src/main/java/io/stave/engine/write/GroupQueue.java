@@ -1,6 +1,8 @@
 package io.stave.engine.write;
 
+import io.stave.engine.common.KeyBytes;
 import io.stave.engine.log.GroupRecords;
+import io.stave.internal.Bounds;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -30,6 +32,12 @@ final class GroupQueue {
     private long freeBytes;
 
     private long lastFailed;
+
+    /** Whether an unfinished group begins a drop. */
+    private boolean anyDrop;
+
+    /** A drop that is admitted, but may not be published yet. */
+    record PendingDrop(WriteGroup group, long sequence) {}
 
     /** Creates an empty queue. {@code limit} is the maximum size in bytes of a group with more than one request. */
     GroupQueue(int limit) {
@@ -107,6 +115,38 @@ final class GroupQueue {
             recycle(new WriteGroup(group.records, false));
         }
         committing = null;
+        anyDrop = anyDrop
+                && unfinished().stream()
+                        .anyMatch(left -> !left.records.dropped().isEmpty());
+    }
+
+    /** Records that a drop has joined a group. */
+    void noteDrop() {
+        anyDrop = true;
+    }
+
+    /** Returns the newest drop that covers a key, unless a pending record of the key is newer. Otherwise null. */
+    @Nullable
+    PendingDrop findDrop(long high, int low, KeyBytes key) {
+        PendingDrop drop = anyDrop ? findDrop(Bounds.only(KeyBytes.copyOf(key).array())) : null;
+        WriteGroup group = drop == null ? null : find(high, low);
+        return drop != null && group != null && group.records.sequence(group.records.find(high, low)) > drop.sequence
+                ? null
+                : drop;
+    }
+
+    /** Returns the newest drop that overlaps a range, or null. */
+    @Nullable
+    PendingDrop findDrop(Bounds range) {
+        PendingDrop newest = null;
+        for (WriteGroup group : anyDrop ? unfinished() : List.<WriteGroup>of()) {
+            for (GroupRecords.Dropped drop : group.records.dropped()) {
+                if (drop.range().overlaps(range)) {
+                    newest = new PendingDrop(group, group.records.sequence(drop.index()));
+                }
+            }
+        }
+        return newest;
     }
 
     private void recycle(WriteGroup unused) {

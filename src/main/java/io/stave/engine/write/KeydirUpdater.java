@@ -7,11 +7,14 @@ import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.GroupRecords;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * live byte counts, and reports each change to the {@link PublicationListener}.
  *
  * <p>Only the write leader calls {@link #put} and {@link #delete}, in sequence order (I2) and under the publication
- * lock. Any thread may call {@link #move} and {@link #expire}: they change a key only if it is still at the given
- * location, so they never undo a newer write.
+ * lock. Any thread may call {@link #move}, {@link #expire} and {@link #release}: they change a key only if it is still
+ * at the given location, so they never undo a newer write.
  */
 public final class KeydirUpdater {
 
@@ -30,10 +33,12 @@ public final class KeydirUpdater {
     private final Publication publication;
     private final Mutex lock;
     private final PublicationListener listener;
+    private final Supplier<Drops> drops;
     private final IntConsumer superseded;
     private final LongAdder copies = new LongAdder();
 
     // Leader only.
+    private boolean loading;
     private final Location previous = new Location();
     private long garbage;
     private boolean firstExpires;
@@ -50,7 +55,9 @@ public final class KeydirUpdater {
             LiveBlobs blobs,
             Publication publication,
             PublicationListener listener,
+            Supplier<Drops> drops,
             IntConsumer superseded) {
+        this.drops = drops;
         this.lock = publication.lock();
         this.listener = listener;
         this.keydir = keydir;
@@ -124,8 +131,9 @@ public final class KeydirUpdater {
         if (blob != null) {
             blobs.add(segment.handle(), offset, blob, expiry);
         }
+        boolean saved = loading && keydir.find(high, low, key, previous);
         boolean replaced = keydir.put(high, low, key, segment.handle(), offset, length, flags, previous);
-        listener.put(high, low, key, replaced ? previous : null, expiry);
+        listener.put(high, low, key, (replaced || saved) && !isHidden(key, previous) ? previous : null, expiry);
         if (replaced) {
             if (previous.segment == segment.handle()) {
                 superseded.accept(previous.offset);
@@ -141,10 +149,25 @@ public final class KeydirUpdater {
     void delete(long high, int low, Key key, Segment segment, int length) {
         assert lock.isHeldByCurrentThread();
         segment.addTombstone(length);
-        if (keydir.remove(high, low, key, previous)) {
+        boolean saved = loading && keydir.find(high, low, key, previous);
+        boolean removed = keydir.remove(high, low, key, previous);
+        if ((removed || saved) && !isHidden(key, previous)) {
             listener.removed(high, low, key, previous);
+        }
+        if (removed) {
             removePrevious(null);
         }
+    }
+
+    /** Called before each group. A keydir that is loading does not report what a write replaces in its image. */
+    void keydirIsLoading(boolean stillLoading) {
+        loading = stillLoading;
+    }
+
+    /** For the listener, a key that a drop hides has been absent since the drop. */
+    private boolean isHidden(Key key, Location record) {
+        Drops unfinished = drops.get();
+        return !unfinished.isEmpty() && unfinished.hide(key, segments.get(record.segment), record.offset);
     }
 
     private void removePrevious(@Nullable BlobReference successor) {
@@ -178,25 +201,39 @@ public final class KeydirUpdater {
 
     /** Removes an expired key if it still has this record, and returns whether it did. Thread-safe. */
     public boolean expire(long high, int low, Key key, Location at, long sequence) {
+        return sweep(high, low, key, at, sequence, segments::expired);
+    }
+
+    /** Like {@link #expire}, for a key that a silent drop hides. Its record becomes plain garbage. */
+    public void release(long high, int low, Key key, Location at, long sequence) {
+        boolean unused = sweep(high, low, key, at, sequence, segments::removeLive);
+    }
+
+    private boolean sweep(long high, int low, Key key, Location at, long sequence, Consumer<Location> account) {
         Location removed = new Location();
-        boolean expired;
+        boolean swept;
         lock.lock();
         try {
             listener.expiring(high, low, key, at, sequence);
-            expired = keydir.removeIf(high, low, key, at.segment, at.offset, removed);
-            if (expired) {
+            swept = keydir.removeIf(high, low, key, at.segment, at.offset, removed);
+            if (swept && !isHidden(key, removed)) {
                 listener.removed(high, low, key, removed);
             }
         } finally {
             lock.unlock();
         }
-        if (expired) {
-            segments.expired(removed);
+        if (swept) {
+            account.accept(removed);
             if (refersToBlob(removed)) {
                 blobs.release(removed, null);
             }
         }
-        return expired;
+        return swept;
+    }
+
+    /** Whether blobs have lost their last reference, and wait for an fsync of the log. Thread-safe. */
+    public boolean hasUnreferencedBlobs() {
+        return blobs.anyUnreferenced();
     }
 
     /** The number of records in merge outputs. An open must replay them all, even tombstones and stale copies. */

@@ -43,7 +43,9 @@ public final class PendingKeys {
                 last = Math.max(last, records.lastSequence());
             }
             for (int i = records.count() - 1; i >= 0 && records.sequence(i) > lastSequence; i--) {
-                added.add(records.change(i));
+                if (records.changesKey(i)) {
+                    added.add(records.change(i));
+                }
             }
         }
         if (last == 0) {

@@ -2,6 +2,7 @@ package io.stave.engine.write;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.lock.StackGuard;
@@ -62,6 +63,10 @@ final class PendingWrites {
         StackGuard.ensureRoom();
         lock.lock();
         try {
+            GroupQueue.PendingDrop drop = groups.findDrop(fingerprint.high, fingerprint.low, key);
+            if (drop != null) {
+                return new Found(drop.sequence(), true, RecordFormat.NO_EXPIRY, null);
+            }
             WriteGroup group = groups.find(fingerprint.high, fingerprint.low);
             if (group == null) {
                 return null;
@@ -80,8 +85,8 @@ final class PendingWrites {
     }
 
     /**
-     * Starts to report writes to a watch, and returns those that are pending. Returns null if there are too many, in
-     * which case the caller must wait until they are published before it reads.
+     * Starts to report writes to a watch, and returns those that are pending. Returns null if there are too many, or if
+     * one drops part of its range. The caller must then wait until they are published before it reads.
      */
     @Nullable
     PendingKeys watch(RangeWatch watch) {
@@ -94,7 +99,7 @@ final class PendingWrites {
             for (WriteGroup group : unfinished) {
                 count += group.records.count();
             }
-            if (count > MAX_SORTED_RECORDS) {
+            if (count > MAX_SORTED_RECORDS || groups.findDrop(watch.bounds()) != null) {
                 return null;
             }
             keys = keys.update(unfinished);

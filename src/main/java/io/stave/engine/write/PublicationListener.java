@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  *   a sweep:   expiring, removed
  * </pre>
  *
+ * <p>{@link #publishing} has the drops of the group. The keys that they hide are absent from then on, so neither
+ * {@link #put} nor {@link #removed} reports their records.
+ *
  * <p>An exception during a group stops the store, so a listener that runs out of memory should give up its own state.
  * The arguments are reused, and valid only during the call.
  */

@@ -30,6 +30,7 @@ final class RangeWatches {
         }
         List<RangeWatch> own = new ArrayList<>();
         try {
+            request.dropped().forEach(range -> report(range, request));
             request.forEachKey((buffer, put) -> {
                 if (!unchanged.isEmpty()) {
                     byte[] key = new byte[buffer.remaining()];
@@ -52,11 +53,24 @@ final class RangeWatches {
                 unchanged.remove(watch);
                 continue;
             }
-            Bounds rest = watch.interval.before(key); // first, because it may run out of memory
-            unchanged.remove(watch);
-            watch.interval = rest;
-            watch.changed = true;
-            unchanged.add(watch);
+            cut(watch, watch.interval.before(key));
         }
+    }
+
+    private void report(Bounds dropped, WriteRequest request) {
+        List<RangeWatch> overlapping = new ArrayList<>();
+        unchanged.forEachOverlapping(dropped, node -> overlapping.add((RangeWatch) node));
+        for (RangeWatch watch : overlapping) {
+            if (!request.isCommitOf(watch.owner)) {
+                cut(watch, watch.interval.before(dropped));
+            }
+        }
+    }
+
+    private void cut(RangeWatch watch, Bounds rest) {
+        unchanged.remove(watch);
+        watch.interval = rest;
+        watch.changed = true;
+        unchanged.add(watch);
     }
 }

@@ -70,8 +70,15 @@ public final class ReadSet implements AutoCloseable {
 
     /** Requires a key to have the version of an earlier read. The array is retained. */
     public void require(byte[] key, VersionedValue read) {
+        require(key, read, Long.MAX_VALUE);
+    }
+
+    /** The same, and that no drop after this sequence covers the key, even if it was absent. */
+    public void require(byte[] key, VersionedValue read, long lastDropAllowed) {
         KeyBytes bytes = KeyBytes.of(key);
-        conditions.add(Write.unchanged(bytes, reads.fingerprint(bytes), read));
+        Write condition = Write.unchanged(bytes, reads.fingerprint(bytes), read);
+        condition.lastDropAllowed = lastDropAllowed;
+        conditions.add(condition);
     }
 
     /** Reads a key that a condition or a watch already covers. */
@@ -133,6 +140,12 @@ public final class ReadSet implements AutoCloseable {
         assert !watching;
         watches.clear();
         lastRead = time;
+    }
+
+    /** Lets the ranges hold even if keys that were read have expired, or the clock has been set back. */
+    public void ignoreClock() {
+        lastRead = Long.MIN_VALUE;
+        firstExpiry = Long.MAX_VALUE;
     }
 
     /** Requires that no key of a range is written from now on. Returns the writes that are pending. */

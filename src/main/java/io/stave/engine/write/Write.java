@@ -4,11 +4,13 @@ import io.stave.Durability;
 import io.stave.Options;
 import io.stave.WriteOptions;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.log.NewRecord;
 import io.stave.engine.read.ObservedVersion;
 import io.stave.engine.read.VersionedValue;
+import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +42,9 @@ public final class Write extends NewRecord {
     /** The record that was found, or null if there was none or it has not been read yet. */
     @Nullable
     ObservedVersion observed;
+
+    /** The condition also fails if a drop with a higher sequence than this covers the key. */
+    long lastDropAllowed = Long.MAX_VALUE;
 
     private Write(
             int kind,
@@ -112,6 +117,31 @@ public final class Write extends NewRecord {
                 null,
                 RecordFormat.NO_EXPIRY,
                 durability);
+    }
+
+    /** Creates the record that begins a drop. The range is retained, and must not be empty. */
+    public static Write drop(Bounds range, boolean silent, Durability durability) {
+        Write drop = ofDrop(RecordFormat.DROP, range.from(), Drop.value(range, silent), durability);
+        drop.dropped = range;
+        return drop;
+    }
+
+    /** Creates the record that ends a drop. */
+    public static Write end(Drop drop) {
+        return ofDrop(RecordFormat.DROP_END, new byte[0], drop.endValue(), Durability.OS);
+    }
+
+    private static Write ofDrop(int kind, byte[] key, ByteBuffer value, Durability durability) {
+        KeyBytes bytes = new KeyBytes(key, 0, key.length);
+        return new Write(
+                kind, Condition.ALWAYS, 0, bytes, new Fingerprint(), value, RecordFormat.NO_EXPIRY, durability);
+    }
+
+    /** Creates the tombstone of a key that a drop hides. */
+    static Write purge(KeyBytes key, Fingerprint fingerprint) {
+        Write tombstone = delete(key, fingerprint, Condition.ALWAYS, 0, Durability.OS);
+        tombstone.purges = true;
+        return tombstone;
     }
 
     /** Creates the condition that a key is still as it was read. The record is read again only if it has moved. */

@@ -8,9 +8,13 @@ import io.stave.StaveException;
 import io.stave.WriteOptions;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.format.segment.Drop;
+import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.lock.Interrupts;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.read.VersionedValue;
+import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,6 +65,11 @@ public final class WriteRequest {
     private boolean isBatch;
 
     private boolean onlyDeletes = true;
+
+    /** Whether it only finishes drops, and so changes nothing that a reader can see. */
+    private boolean isPurge;
+
+    private List<Bounds> dropped = List.of();
 
     /** Why the disk cannot take the request, or null. Set before the lock is taken. */
     @Nullable
@@ -122,15 +131,20 @@ public final class WriteRequest {
         return request;
     }
 
-    /** Creates a request for a batch. All its times to live start now, so equal ones expire together. */
-    public static WriteRequest of(Batch batch, ReadPath reads, ExpiryClock clock, Durability durability) {
+    /**
+     * Creates a request for a batch. All its times to live start now, so equal ones expire together.
+     *
+     * @param drops called before the first drop of the batch, if it has one
+     */
+    public static WriteRequest of(
+            Batch batch, ReadPath reads, ExpiryClock clock, Durability durability, DropAdmission drops) {
         return new WriteRequest(
                 durability,
                 batch.count(),
                 (int) batch.bytes(),
                 new ArrayList<>(),
                 new ArrayList<>(),
-                new Translation(batch, reads, clock, clock.now()),
+                new Translation(batch, reads, clock, clock.now(), drops),
                 null);
     }
 
@@ -163,6 +177,25 @@ public final class WriteRequest {
         request.onAdmission = onAdmission;
         request.isBatch = isBatch;
         request.onlyDeletes = onlyDeletes;
+        writes.forEach(request::noteDrop);
+        return request;
+    }
+
+    /**
+     * Creates a request that writes a tombstone for each key, provided that all are absent, and then ends some drops.
+     */
+    public static WriteRequest purge(List<KeyBytes> keys, List<Drop> ended, ReadPath reads) {
+        List<Write> writes = new ArrayList<>();
+        List<Write> conditions = new ArrayList<>();
+        for (KeyBytes key : keys) {
+            Fingerprint fingerprint = reads.fingerprint(key);
+            writes.add(Write.purge(key, fingerprint));
+            conditions.add(Write.unchanged(key, fingerprint, VersionedValue.ABSENT));
+        }
+        ended.forEach(drop -> writes.add(Write.end(drop)));
+        int bytes = writes.stream().mapToInt(Write::recordLength).sum();
+        WriteRequest request = new WriteRequest(Durability.OS, writes.size(), bytes, writes, conditions, null, null);
+        request.isPurge = true;
         return request;
     }
 
@@ -205,12 +238,26 @@ public final class WriteRequest {
         return bytes > LARGE && count > 0;
     }
 
-    /** Visits the key of each record, with true for a put and false for a delete. */
+    /** The ranges that it drops. Valid once the request is prepared. */
+    List<Bounds> dropped() {
+        return dropped;
+    }
+
+    private void noteDrop(Write write) {
+        if (write.dropped != null) {
+            dropped = dropped.isEmpty() ? new ArrayList<>() : dropped;
+            dropped.add(write.dropped);
+        }
+    }
+
+    /** Visits each key that it changes one by one, with true for a put and false for a delete. */
     void forEachKey(BiConsumer<ByteBuffer, Boolean> action) {
         if (source == null) {
             for (Write write : writes) {
-                action.accept(
-                        ByteBuffer.wrap(write.key.array(), write.key.offset(), write.key.length()), write.isPut());
+                if (!isPurge && write.dropped == null) {
+                    action.accept(
+                            ByteBuffer.wrap(write.key.array(), write.key.offset(), write.key.length()), write.isPut());
+                }
             }
             return;
         }
@@ -224,6 +271,9 @@ public final class WriteRequest {
             public void delete(ByteBuffer key) {
                 action.accept(key, false);
             }
+
+            @Override
+            public void dropRange(ByteBuffer from, @Nullable ByteBuffer to) {}
 
             @Override
             public void require(ByteBuffer key, long expectedVersion) {}
@@ -349,6 +399,9 @@ public final class WriteRequest {
             copied.number(firstSequence);
             group = groups.addLarge(copied);
         }
+        if (!dropped.isEmpty()) {
+            groups.noteDrop();
+        }
         group.require(durability);
         group.batches += isBatch ? 1 : 0;
         if (task != null) {
@@ -425,10 +478,27 @@ public final class WriteRequest {
     }
 
     /** Converts the entries of a batch into writes and conditions. */
-    private record Translation(Batch batch, ReadPath reads, ExpiryClock clock, long now) {
+    private record Translation(Batch batch, ReadPath reads, ExpiryClock clock, long now, DropAdmission drops) {
 
         void translate(WriteRequest request) {
             batch.forEach(new Batch.Visitor() {
+                private boolean silent;
+
+                @Override
+                public void dropRange(ByteBuffer from, @Nullable ByteBuffer to) {
+                    silent = request.dropped.isEmpty() ? drops.admit() : silent;
+                    Bounds range = new Bounds(copy(from), to == null ? null : copy(to), false);
+                    Write drop = Write.drop(range, silent, request.durability);
+                    request.noteDrop(drop);
+                    request.add(drop);
+                }
+
+                private static byte[] copy(ByteBuffer bound) {
+                    byte[] copy = new byte[bound.remaining()];
+                    bound.get(copy);
+                    return copy;
+                }
+
                 @Override
                 public void put(ByteBuffer key, ByteBuffer value, WriteOptions options) {
                     KeyBytes bytes = KeyBytes.of(key);

@@ -225,7 +225,7 @@ enum DamageKind {
         byte[] newer = file.clone();
         if (newer.length >= FileHeader.LENGTH) {
             ByteBuffer header = ByteBuffer.wrap(newer).order(ByteOrder.LITTLE_ENDIAN);
-            header.putInt(Long.BYTES, 3);
+            header.putInt(Long.BYTES, 9);
             FileHeader.writeChecksum(header);
         }
         return newer;

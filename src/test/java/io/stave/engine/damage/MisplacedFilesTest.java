@@ -145,7 +145,7 @@ class MisplacedFilesTest {
                     FormatVersionException.class,
                     refusal(store().put("newer", file, DamageKind.newer(image.file(file)))));
             assertEquals(file, e.file());
-            assertEquals(3, e.found());
+            assertEquals(9, e.found());
         }
         assertEquals(null, refusal(store().put("newer", hint(FIRST), DamageKind.newer(image.file(hint(FIRST))))));
     }

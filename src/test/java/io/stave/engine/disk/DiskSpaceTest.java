@@ -331,14 +331,14 @@ class DiskSpaceTest {
         space.round().end();
         space.refill();
         assertEquals(all - held, disk.usableBytes());
-        assertTrue(reserve.shrinkForManifest(1));
+        assertTrue(reserve.shrinkForManifest(1, 0));
         assertTrue(disk.usableBytes() > all - held);
         disk.capacity(VOLUME);
         space.refill();
         assertFalse(disk.exists(Reserve.NAME));
         assertFalse(space.tight());
         space.close();
-        assertFalse(reserve.shrinkForManifest(1));
+        assertFalse(reserve.shrinkForManifest(1, 0));
         assertEquals(List.of(), disk.leaks());
     }
 

@@ -31,8 +31,10 @@ import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.model.StoreModel;
 import io.stave.engine.support.TestClock;
+import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -41,6 +43,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -122,6 +126,11 @@ final class ScriptedStore {
         changes.useCompressibleValues();
     }
 
+    /** Makes the store keep changes from its next open, so that drops are not silent. */
+    void keepChanges() {
+        options = options.keepChanges(Duration.ofDays(1));
+    }
+
     void open() {
         open(true);
     }
@@ -157,7 +166,8 @@ final class ScriptedStore {
         process.holdHints(!inline);
         begin("open", List.of());
         StoreDirectory seen = InterceptingDirectory.before(process, (what, file) -> watch.observe());
-        Stave opened = Engine.open(seen, options.clock(clock), EngineSettings.of(inline));
+        Stave opened = Engine.open(
+                seen, options.clock(clock), EngineSettings.of(inline).withDropStepKeys(2));
         StoreInternals.periodicSync(opened).neverIdle();
         store = opened;
         if (killed) {
@@ -349,6 +359,29 @@ final class ScriptedStore {
                 .firstVersion());
     }
 
+    /** Drops the keys from one on that are below another in byte order, and then writes, all in one batch. */
+    void drop(int from, int to, Change... then) {
+        Bounds range = Bounds.between(Keys.key(from), Keys.key(to));
+        List<Change> dropped = IntStream.range(0, Keys.COUNT)
+                .filter(key -> range.contains(Keys.key(key)))
+                .mapToObj(WriteGenerator::gone)
+                .toList();
+        List<Change> rest = Arrays.asList(then);
+        Batch batch = WriteGenerator.add(rest, new Batch().dropRange(range.from(), range.to()));
+        runLogged(
+                "drop from key " + from + " to " + to,
+                Stream.concat(dropped.stream(), rest.stream()).toList(),
+                () -> stepLog.applied(
+                        dropped, rest, store().apply(batch, writeOptions()).firstVersion()));
+    }
+
+    /** Takes some steps toward finishing the drops. */
+    void purge(int steps) {
+        for (int i = 0; i < steps; i++) {
+            runStep("purge", () -> StoreInternals.purge(store()));
+        }
+    }
+
     /** Applies a batch whose condition fails. */
     void batchWithFailedCondition(Change... changes) {
         List<Change> all = Arrays.asList(changes);
@@ -398,11 +431,15 @@ final class ScriptedStore {
     }
 
     private void runWrite(String what, List<Change> changes, LongSupplier call) {
+        runLogged(what, changes, () -> stepLog.applied(changes, call.getAsLong()));
+    }
+
+    private void runLogged(String what, List<Change> changes, Runnable write) {
         begin(what, changes);
         if (durability.isSync() && stepLog.allIsDurable()) {
             watch.begin();
         }
-        stepLog.applied(changes, call.getAsLong());
+        write.run();
         watch.end();
         if (durability.isSync()) {
             stepLog.allDurable();

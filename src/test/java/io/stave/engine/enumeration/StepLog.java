@@ -53,6 +53,11 @@ final class StepLog {
         largestVersion = firstVersion + changes.size() - 1;
     }
 
+    void applied(List<Change> dropped, List<Change> rest, long firstVersion) {
+        history.applied(dropped, rest, firstVersion);
+        largestVersion = firstVersion + rest.size();
+    }
+
     /** Records failed writes. They are invisible, but a crash before the next fsync may expose them. */
     void failed(List<Change> changes) {
         history.unacknowledged(changes);

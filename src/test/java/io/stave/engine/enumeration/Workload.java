@@ -57,7 +57,11 @@ enum Workload {
     COMPRESSED(MergeScripts::compressed),
     COMPRESSED_WITH_DICTIONARY(MergeScripts::withDictionary),
     IMAGE_UNSYNCED(ImageScripts::unsynced),
-    IMAGE_MERGED(ImageScripts::merged);
+    IMAGE_MERGED(ImageScripts::merged),
+    DROP(DropScripts::withTombstones),
+    DROP_SILENT(DropScripts::silent),
+    DROP_UNSYNCED(DropScripts::unsynced),
+    DROP_BLOBS(DropScripts::blobs);
 
     private final Script script;
 

@@ -50,7 +50,10 @@ final class WriteGenerator {
     }
 
     static Batch batch(List<Change> changes) {
-        Batch batch = new Batch();
+        return add(changes, new Batch());
+    }
+
+    static Batch add(List<Change> changes, Batch batch) {
         for (Change change : changes) {
             if (change.value() == null) {
                 batch.delete(Keys.key(change.key()));

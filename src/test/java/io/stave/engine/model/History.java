@@ -94,6 +94,17 @@ public final class History {
         volatileEvents.add(new Event(written(batch, firstVersion), firstVersion));
     }
 
+    /** Records an applied batch that begins with a drop of some keys. The drop takes one version. */
+    public void applied(List<Change> dropped, List<Change> rest, long firstVersion) {
+        if (firstVersion <= largestVersion) {
+            throw new AssertionError("version " + firstVersion + " was issued after version " + largestVersion);
+        }
+        largestVersion = firstVersion + rest.size();
+        List<Written> writes = written(dropped, firstVersion);
+        writes.addAll(written(rest, firstVersion + 1));
+        volatileEvents.add(new Event(writes, firstVersion));
+    }
+
     /** Records an unacknowledged write. It is invisible, but a crash before the next fsync may expose it. */
     public void unacknowledged(int key, byte @Nullable [] value) {
         unacknowledged(key, value, 0);

@@ -67,7 +67,7 @@ class LogTailerTest {
         try (ReadableFile file = directory.open(io.stave.engine.format.segment.SegmentNames.segment(unsealed.id()))) {
             Mapping mapping = file.map(end);
             ScanResult result = log.replay(unsealed, mapping, end, record -> sequences.add(record.sequence()));
-            unsealed.publish(end, Math.max(unsealed.lastPublished(), result.maxSequence()));
+            unsealed.publish(result);
             mapping.release();
         }
         return sequences;

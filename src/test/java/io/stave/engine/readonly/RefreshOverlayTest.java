@@ -10,6 +10,7 @@ import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Overlay.Result;
 import io.stave.engine.segments.Segment;
@@ -101,8 +102,8 @@ class RefreshOverlayTest {
                 put(i, 0, 2, 1000 + i, 20, 0);
             }
         }
-        ReadPath.View through = new ReadPath.View(overlay, keydir, segments);
-        ReadPath.View without = new ReadPath.View(null, keydir, segments);
+        ReadPath.View through = new ReadPath.View(overlay, keydir, segments, Drops.NONE);
+        ReadPath.View without = new ReadPath.View(null, keydir, segments, Drops.NONE);
         String before = contents(through);
         overlay.applyTo(keydir, segments);
         assertEquals(before, contents(through));

@@ -14,6 +14,7 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.manifest.StoreSecret;
+import io.stave.engine.format.segment.DropChanges;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.SimulatedDirectory;
@@ -117,7 +118,7 @@ class ManifestEditorTest {
         manifestEditor.addActive(manifestEditor.newFileId(), 10);
         assertEquals(List.of(ListedSegment.active(LogFile.STORE, 1, 10)), onDisk().segments());
         ListedSegment sealed = ListedSegment.sealed(LogFile.STORE, 1, 500, 42, 10, 20);
-        manifestEditor.seal(sealed);
+        manifestEditor.seal(sealed, new DropChanges());
         assertEquals(List.of(sealed), onDisk().segments());
         ListedSegment output = ListedSegment.sealed(LogFile.STORE, manifestEditor.newOutputId(), 400, 43, 11, 20);
         manifestEditor.merged(List.of(1L), List.of(output), Map.of());
@@ -134,7 +135,7 @@ class ManifestEditorTest {
         while (manifestEditor.newFileId() < 4) {
             // an id must be allocated before it is listed
         }
-        manifestEditor.seal(ListedSegment.sealed(LogFile.STORE, 1, 500, 42, 1, 20));
+        manifestEditor.seal(ListedSegment.sealed(LogFile.STORE, 1, 500, 42, 1, 20), new DropChanges());
         manifestEditor.addActive(2, 21);
         manifestEditor.addActive(3, 30);
         manifestEditor.merged(List.of(1L), List.of(), Map.of(2L, 700L, 4L, 100L));
@@ -146,7 +147,7 @@ class ManifestEditorTest {
         manifestEditor.addActive(4, 40);
         assertEquals(700, onDisk().segments().get(0).length(), "the synced length never decreases");
         ListedSegment sealed = ListedSegment.sealed(LogFile.STORE, 2, 800, 44, 21, 29);
-        manifestEditor.seal(sealed);
+        manifestEditor.seal(sealed, new DropChanges());
         manifestEditor.merged(List.of(), List.of(), Map.of(2L, 750L));
         assertEquals(sealed, onDisk().segments().get(0), "a sealed segment's entry is unchanged");
     }

@@ -13,6 +13,7 @@ import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.log.GroupRecords;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
@@ -39,7 +40,7 @@ class KeydirUpdaterTest {
     private final LiveBlobs blobs = new LiveBlobs();
     private final Publication publication = new Publication(0);
     private final KeydirUpdater keydirUpdater =
-            new KeydirUpdater(keydir, segments, blobs, publication, new Deaf(), offset -> {});
+            new KeydirUpdater(keydir, segments, blobs, publication, new Deaf(), () -> Drops.NONE, offset -> {});
 
     /** The core works without any of the features that are built on it. */
     private static final class Deaf implements PublicationListener {

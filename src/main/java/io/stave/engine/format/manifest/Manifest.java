@@ -1,5 +1,7 @@
 package io.stave.engine.format.manifest;
 
+import io.stave.engine.format.segment.Drop;
+import io.stave.engine.format.segment.DropChanges;
 import io.stave.engine.io.StoreId;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param segments the live segments in id order. Recovery ignores and deletes all other segment files
  * @param retention the tombstone retention state of the change feed, or null if unknown
  * @param history which open of the store wrote which sequences
+ * @param drops the drops that the sealed segments begin and do not end, oldest first. Null if the store has never
+ *     dropped a range, and therefore keeps its older format
  */
 public record Manifest(
         StoreId storeId,
@@ -32,7 +36,8 @@ public record Manifest(
         List<StoreId> origins,
         List<ListedSegment> segments,
         @Nullable RetentionState retention,
-        History history) {
+        History history,
+        @Nullable List<Drop> drops) {
 
     /**
      * Sorts the segments and validates them against the ceilings.
@@ -67,6 +72,31 @@ public record Manifest(
         }
         origins = List.copyOf(origins);
         segments = List.copyOf(sorted);
+        drops = drops == null ? null : List.copyOf(drops);
+    }
+
+    /** Creates the manifest of a store that has never dropped a range. */
+    public Manifest(
+            StoreId storeId,
+            StoreSecret secret,
+            long generation,
+            long sequenceCeiling,
+            long segmentIdCeiling,
+            List<StoreId> origins,
+            List<ListedSegment> segments,
+            @Nullable RetentionState retention,
+            History history) {
+        this(
+                storeId,
+                secret,
+                generation,
+                sequenceCeiling,
+                segmentIdCeiling,
+                origins,
+                segments,
+                retention,
+                history,
+                null);
     }
 
     /** Creates a manifest without retention state or history. */
@@ -78,7 +108,17 @@ public record Manifest(
             long segmentIdCeiling,
             List<StoreId> origins,
             List<ListedSegment> segments) {
-        this(storeId, secret, generation, sequenceCeiling, segmentIdCeiling, origins, segments, null, History.NONE);
+        this(
+                storeId,
+                secret,
+                generation,
+                sequenceCeiling,
+                segmentIdCeiling,
+                origins,
+                segments,
+                null,
+                History.NONE,
+                null);
     }
 
     /** Returns the first manifest of a new store: no segments, nothing reserved. */
@@ -89,13 +129,31 @@ public record Manifest(
     /** Returns the next generation, with a new sequence ceiling. */
     public Manifest withSequenceCeiling(long ceiling) {
         return new Manifest(
-                storeId, secret, generation + 1, ceiling, segmentIdCeiling, origins, segments, retention, history);
+                storeId,
+                secret,
+                generation + 1,
+                ceiling,
+                segmentIdCeiling,
+                origins,
+                segments,
+                retention,
+                history,
+                drops);
     }
 
     /** Returns the next generation, with a new segment id ceiling. */
     public Manifest withSegmentIdCeiling(long ceiling) {
         return new Manifest(
-                storeId, secret, generation + 1, sequenceCeiling, ceiling, origins, segments, retention, history);
+                storeId,
+                secret,
+                generation + 1,
+                sequenceCeiling,
+                ceiling,
+                origins,
+                segments,
+                retention,
+                history,
+                drops);
     }
 
     /** Returns the next generation, with exactly these segments. */
@@ -109,7 +167,8 @@ public record Manifest(
                 origins,
                 newSegments,
                 retention,
-                history.extendedTo(lastSealedSequence()));
+                history.extendedTo(lastSealedSequence()),
+                drops);
     }
 
     /** Returns the next generation, with a segment added or its entry replaced. */
@@ -128,25 +187,77 @@ public record Manifest(
                         : segment.withForced(lengths.get(segment.id())))
                 .toList();
         return new Manifest(
-                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, origins, changed, retention, history);
+                storeId,
+                secret,
+                generation,
+                sequenceCeiling,
+                segmentIdCeiling,
+                origins,
+                changed,
+                retention,
+                history,
+                drops);
     }
 
     /** Returns a copy of the same generation, with a new segment id ceiling. */
     public Manifest copyWithIdCeiling(long ceiling) {
         return new Manifest(
-                storeId, secret, generation, sequenceCeiling, ceiling, origins, segments, retention, history);
+                storeId, secret, generation, sequenceCeiling, ceiling, origins, segments, retention, history, drops);
     }
 
     /** Returns a copy of the same generation, with a new retention state. */
     public Manifest withRetention(@Nullable RetentionState nowKept) {
         return new Manifest(
-                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, origins, segments, nowKept, history);
+                storeId,
+                secret,
+                generation,
+                sequenceCeiling,
+                segmentIdCeiling,
+                origins,
+                segments,
+                nowKept,
+                history,
+                drops);
     }
 
     /** Returns a copy of the same generation, with a new history. */
     public Manifest withHistory(History next) {
         return new Manifest(
-                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, origins, segments, retention, next);
+                storeId,
+                secret,
+                generation,
+                sequenceCeiling,
+                segmentIdCeiling,
+                origins,
+                segments,
+                retention,
+                next,
+                drops);
+    }
+
+    /** Returns a copy of the same generation, with other drops. */
+    public Manifest withDrops(@Nullable List<Drop> unfinished) {
+        return new Manifest(
+                storeId,
+                secret,
+                generation,
+                sequenceCeiling,
+                segmentIdCeiling,
+                origins,
+                segments,
+                retention,
+                history,
+                unfinished);
+    }
+
+    /** Returns a copy of the same generation, with the drops of newly sealed segments. */
+    public Manifest withDropsOf(DropChanges sealed) {
+        return sealed.records() == 0 ? this : withDrops(sealed.applyTo(unfinishedDrops()));
+    }
+
+    /** Like {@link #drops}, but never null. */
+    public List<Drop> unfinishedDrops() {
+        return drops == null ? List.of() : drops;
     }
 
     /**

@@ -67,7 +67,8 @@ public final class ManifestFile {
         int origins = ManifestFormat.origins(header);
         long announced = ManifestFormat.length(FileHeader.version(header), count, origins);
         long length = file.length();
-        if (length != announced || !ManifestFormat.withinLimits(count, origins)) {
+        if (!ManifestFormat.hasLength(FileHeader.version(header), announced, length)
+                || !ManifestFormat.withinLimits(count, origins)) {
             throw new CorruptionException(
                     name,
                     Math.min(length, announced),
@@ -114,7 +115,7 @@ public final class ManifestFile {
     /** Returns the size of a MANIFEST with this many segments, some of them compressed or none, and no origins. */
     public static long length(int segments, boolean compressed) {
         return ManifestFormat.length(
-                compressed ? ManifestFormat.VERSION : ManifestFormat.UNCOMPRESSED_VERSION, segments, 0);
+                compressed ? ManifestFormat.COMPRESSED_VERSION : ManifestFormat.UNCOMPRESSED_VERSION, segments, 0);
     }
 
     /**

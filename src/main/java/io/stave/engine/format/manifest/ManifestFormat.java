@@ -3,6 +3,8 @@ package io.stave.engine.format.manifest;
 import io.stave.CorruptionException;
 import io.stave.FormatVersionException;
 import io.stave.engine.format.manifest.ListedSegment.State;
+import io.stave.engine.format.segment.Drop;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentCompression;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.StoreId;
@@ -42,13 +44,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Version 2 is written only while a segment is compressed. It appends the two fields of {@link SegmentCompression}
  * to each entry, as u64.
+ *
+ * <p>Version 3 is written once the store has dropped a range. It has the entries of version 2, and after them each
+ * unfinished drop: the segment id and offset of its record, as u64, and a copy of that record with a checksum of 0.
  */
 final class ManifestFormat {
 
     static final long MAGIC = FileHeader.magic("STAVEMAN");
 
     /** The highest format version that can be read. */
-    static final int VERSION = 2;
+    static final int VERSION = 3;
+
+    static final int COMPRESSED_VERSION = 2;
 
     static final int UNCOMPRESSED_VERSION = 1;
 
@@ -60,6 +67,7 @@ final class ManifestFormat {
     private static final int BODY_OFFSET = SECRET_OFFSET + 8 + 8;
     private static final int SEGMENT_LENGTH = 8 + 1 + 1 + 2 + 4 + 8 + 8 + 8 + 8;
     private static final int COMPRESSION_LENGTH = 8 + 8;
+    private static final int DROP_PLACE_LENGTH = 8 + 8;
     private static final int UNUSED_LENGTH = 4;
     private static final int CHECKSUM_LENGTH = 4;
 
@@ -88,13 +96,22 @@ final class ManifestFormat {
     /** The maximum number of origins. Each restore of a restored store adds one. */
     static final int MAX_ORIGINS = 10_000;
 
+    /** Far more than a store has: one batch and the limit of unfinished drops, or all that a repair finds again. */
+    private static final int MAX_DROP_BYTES = 1 << 30;
+
     private ManifestFormat() {}
+
+    /** Whether a file may have this length, given what {@link #length} returns for its header. */
+    static boolean hasLength(int version, long announced, long length) {
+        return length == announced
+                || (version == VERSION && length > announced && length - announced <= MAX_DROP_BYTES);
+    }
 
     private static int entryLength(int version) {
         return SEGMENT_LENGTH + (version > UNCOMPRESSED_VERSION ? COMPRESSION_LENGTH : 0);
     }
 
-    /** Returns the file length for the given format version and unsigned counts. */
+    /** Returns the file length without drops, for the given format version and unsigned counts. */
     static long length(int version, int count, int origins) {
         return BODY_OFFSET
                 + StoreId.LENGTH * Integer.toUnsignedLong(origins)
@@ -127,14 +144,19 @@ final class ManifestFormat {
             throw new IllegalArgumentException(segments.size() + " segments and " + origins.size()
                     + " origins exceed the MANIFEST limits of " + MAX_SEGMENTS + " and " + MAX_ORIGINS);
         }
-        int version = manifest.hasCompressedSegments() ? VERSION : UNCOMPRESSED_VERSION;
+        int withoutDrops = manifest.hasCompressedSegments() ? COMPRESSED_VERSION : UNCOMPRESSED_VERSION;
+        int version = manifest.drops() == null ? withoutDrops : VERSION;
+        long dropBytes = manifest.unfinishedDrops().stream()
+                .mapToLong(drop -> DROP_PLACE_LENGTH + drop.length())
+                .sum();
         ByteBuffer header = FileHeader.begin(MAGIC, version, manifest.storeId(), manifest.generation());
         header.putLong(SEQUENCE_CEILING_OFFSET, manifest.sequenceCeiling());
         header.putLong(ID_CEILING_OFFSET, manifest.segmentIdCeiling());
         header.putInt(COUNT_OFFSET, segments.size());
         header.putInt(ORIGINS_OFFSET, origins.size());
         FileHeader.writeChecksum(header);
-        ByteBuffer file = ByteBuffer.allocate((int) length(version, segments.size(), origins.size()))
+        ByteBuffer file = ByteBuffer.allocate(
+                        Math.toIntExact(length(version, segments.size(), origins.size()) + dropBytes))
                 .order(ByteOrder.LITTLE_ENDIAN);
         file.put(header.duplicate().clear());
         file.putLong(manifest.secret().first()).putLong(manifest.secret().second());
@@ -150,6 +172,11 @@ final class ManifestFormat {
                 file.putLong(segment.compression().dictionaryBytes());
                 file.putLong(segment.compression().savedBytes());
             }
+        }
+        for (Drop drop : manifest.unfinishedDrops()) {
+            file.putLong(drop.segmentId()).putLong(drop.offset());
+            drop.encode(file, file.position());
+            file.position(file.position() + drop.length());
         }
         file.putInt(0);
         file.putInt(checksum(file, file.position()));
@@ -223,7 +250,7 @@ final class ManifestFormat {
         int origins = origins(file);
         int version = FileHeader.version(file);
         long announced = length(version, count, origins);
-        if (file.limit() != announced) {
+        if (!hasLength(version, announced, file.limit())) {
             throw new CorruptionException(
                     name,
                     COUNT_OFFSET,
@@ -250,7 +277,28 @@ final class ManifestFormat {
         for (int i = 0; i < count; i++) {
             segments.add(segment(file, at + i * entryLength(version), stores, name));
         }
-        return manifest(file, name, stores, segments);
+        Manifest manifest = manifest(file, name, stores, segments);
+        return version == VERSION
+                ? manifest.withDrops(drops(file, at + count * entryLength(version), end - UNUSED_LENGTH, name))
+                : manifest;
+    }
+
+    private static List<Drop> drops(ByteBuffer file, int from, int end, String name) {
+        List<Drop> drops = new ArrayList<>();
+        long previous = 0;
+        for (int at = from; at < end; ) {
+            int record = at + DROP_PLACE_LENGTH;
+            boolean valid = record + RecordFormat.HEADER_LENGTH <= end
+                    && RecordFormat.kind(file, record) == RecordFormat.DROP
+                    && RecordFormat.hasValidHeader(file, record)
+                    && RecordFormat.claimedLength(file, record) <= end - record
+                    && RecordFormat.sequence(file, record) > previous;
+            require(valid, name, at, "a drop after version " + previous, "something else");
+            drops.add(Drop.decode(file, record, file.getLong(at), file.getLong(at + 8)));
+            previous = RecordFormat.sequence(file, record);
+            at = record + (int) RecordFormat.claimedLength(file, record);
+        }
+        return drops;
     }
 
     private static Manifest manifest(ByteBuffer file, String name, List<StoreId> stores, List<ListedSegment> segments) {

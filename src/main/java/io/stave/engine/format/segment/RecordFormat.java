@@ -63,6 +63,12 @@ public final class RecordFormat {
     /** Holds the dictionary of a compressed segment as its value. It has no key, flags or sequence. */
     public static final int DICTIONARY = 6;
 
+    /** Begins a {@link Drop}. Its key may be empty. */
+    public static final int DROP = 7;
+
+    /** Ends a {@link Drop}. It has no key. */
+    public static final int DROP_END = 8;
+
     /** Flag: an expiry field precedes the key. */
     public static final int EXPIRY = 1;
 
@@ -130,6 +136,12 @@ public final class RecordFormat {
                 yield lengths && (flags & ~(KNOWN_FLAGS | (compressible ? COMPRESSED : 0))) == 0 && sequence > 0;
             }
             case TOMBSTONE -> lengths && valueLength == 0 && (flags & ~CONTINUES) == 0 && sequence > 0;
+            case DROP, DROP_END -> {
+                boolean begins =
+                        keyLength >= 0 && keyLength <= MAX_KEY && valueLength >= 1 && valueLength <= MAX_KEY + 1;
+                boolean ends = keyLength == 0 && valueLength == Long.BYTES;
+                yield (kind == DROP ? begins : ends) && (flags & ~CONTINUES) == 0 && sequence > 0;
+            }
             case SYNC_MARKER, LINK ->
                 keyLength == 0 && valueLength == 0 && flags == 0 && sequence >= SegmentHeader.LENGTH;
             case DICTIONARY ->
@@ -259,6 +271,11 @@ public final class RecordFormat {
     static boolean isControlRecord(ByteBuffer record, int at) {
         int kind = kind(record, at);
         return kind == SYNC_MARKER || kind == LINK || kind == DICTIONARY;
+    }
+
+    /** Whether this kind begins or ends a drop. Such a record has a sequence, but is not the record of any key. */
+    public static boolean isDropKind(int kind) {
+        return kind == DROP || kind == DROP_END;
     }
 
     /** The sequence field. A sync marker stores the synced offset here, and a link the previous segment's length. */

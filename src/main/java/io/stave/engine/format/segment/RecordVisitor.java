@@ -13,4 +13,7 @@ public interface RecordVisitor {
      * @throws IOException to abort the scan; the scanner rethrows it
      */
     void record(RecordCursor record) throws IOException;
+
+    /** Called by a {@link SegmentScanner} instead of {@link #record} for a record that begins or ends a drop. */
+    default void dropRecord(RecordCursor record) throws IOException {}
 }

@@ -14,6 +14,7 @@ package io.stave.engine.format.segment;
  * @param storedChecksum the masked checksum stored at {@code stoppedAt}, or 0 if none was compared
  * @param computedChecksum the computed checksum; equals the stored one if none was compared
  * @param reason a description of what was found at {@code stoppedAt}
+ * @param drops the drops that begin and end before {@code end}
  */
 public record ScanResult(
         long end,
@@ -26,7 +27,8 @@ public record ScanResult(
         Stop stop,
         int storedChecksum,
         int computedChecksum,
-        String reason) {
+        String reason,
+        DropChanges drops) {
 
     /** Why a scan stopped. */
     public enum Stop {

@@ -27,9 +27,15 @@ import java.nio.ByteBuffer;
  * @param baseSequence a lower bound on the segment's sequences; 0 for merge output
  * @param predecessorId the previous segment in the log, or 0 for a writer's first segment
  * @param compressed whether the segment has a dictionary, which requires format version 2
+ * @param allowsDrops whether it may hold the records of drops, which requires version 3. It is not compressed then
  */
 public record SegmentHeader(
-        StoreId storeId, long segmentId, long baseSequence, long predecessorId, boolean compressed) {
+        StoreId storeId,
+        long segmentId,
+        long baseSequence,
+        long predecessorId,
+        boolean compressed,
+        boolean allowsDrops) {
 
     /** The encoded length, which is also the offset of the first record. */
     public static final int LENGTH = FileHeader.LENGTH;
@@ -37,9 +43,10 @@ public record SegmentHeader(
     /** {@code STAVESEG}. */
     public static final long MAGIC = FileHeader.magic("STAVESEG");
 
-    /** The highest format version that can be read. It is written only for compressed segments. */
-    public static final int VERSION = 2;
+    /** The highest format version that can be read. It is written only by a store that has dropped a range. */
+    public static final int VERSION = 3;
 
+    private static final int COMPRESSED_VERSION = 2;
     private static final int UNCOMPRESSED_VERSION = 1;
 
     private static final int BASE_SEQUENCE_OFFSET = FileHeader.FIELDS_OFFSET;
@@ -47,12 +54,13 @@ public record SegmentHeader(
 
     /** Creates the header of an uncompressed segment. */
     public SegmentHeader(StoreId storeId, long segmentId, long baseSequence, long predecessorId) {
-        this(storeId, segmentId, baseSequence, predecessorId, false);
+        this(storeId, segmentId, baseSequence, predecessorId, false, false);
     }
 
     /** Encodes the header into a new buffer, ready for writing. */
     public ByteBuffer encode() {
-        ByteBuffer header = FileHeader.begin(MAGIC, compressed ? VERSION : UNCOMPRESSED_VERSION, storeId, segmentId);
+        int version = allowsDrops ? VERSION : compressed ? COMPRESSED_VERSION : UNCOMPRESSED_VERSION;
+        ByteBuffer header = FileHeader.begin(MAGIC, version, storeId, segmentId);
         header.putLong(BASE_SEQUENCE_OFFSET, baseSequence);
         header.putLong(PREDECESSOR_OFFSET, predecessorId);
         FileHeader.writeChecksum(header);
@@ -89,6 +97,7 @@ public record SegmentHeader(
                 FileHeader.id(header),
                 header.getLong(BASE_SEQUENCE_OFFSET),
                 header.getLong(PREDECESSOR_OFFSET),
-                FileHeader.version(header) > UNCOMPRESSED_VERSION);
+                FileHeader.version(header) == COMPRESSED_VERSION,
+                FileHeader.version(header) == VERSION);
     }
 }

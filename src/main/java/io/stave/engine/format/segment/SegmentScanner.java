@@ -37,6 +37,8 @@ public final class SegmentScanner {
     private long end;
     private long synced;
     private long previousSequence;
+    private long segmentId;
+    private DropChanges drops = new DropChanges();
 
     // Why the scan stopped.
     private Stop stop = Stop.LIMIT;
@@ -97,6 +99,8 @@ public final class SegmentScanner {
         tally.set(complete);
         end = from;
         synced = 0;
+        segmentId = header.segmentId();
+        drops = new DropChanges();
         previousSequence = lastSequence;
     }
 
@@ -145,15 +149,15 @@ public final class SegmentScanner {
                 stop,
                 window.storedChecksum(),
                 window.computedChecksum(),
-                reason);
+                reason,
+                drops);
     }
 
     /** Visits the batch in [{@link #end}, {@code next}). Its last record, at {@code last}, is in the window. */
     private void visitBatch(long last, int lastLength, long next, RecordVisitor visitor) throws IOException {
         if (end == last) {
             if (!RecordFormat.isControlRecord(window.buffer(), window.position(last))) {
-                window.bind(cursor, last, lastLength);
-                visitor.record(cursor);
+                visit(last, lastLength, visitor);
             }
             return;
         }
@@ -164,9 +168,18 @@ public final class SegmentScanner {
             if (length == 0) {
                 throw new IOException("the bytes at offset " + at + " changed while the segment was read");
             }
-            window.bind(cursor, at, length);
-            visitor.record(cursor);
+            visit(at, length, visitor);
             at += length;
+        }
+    }
+
+    private void visit(long at, int length, RecordVisitor visitor) throws IOException {
+        window.bind(cursor, at, length);
+        if (RecordFormat.isDropKind(cursor.kind())) {
+            drops.add(window.buffer(), window.position(at), segmentId, at);
+            visitor.dropRecord(cursor);
+        } else {
+            visitor.record(cursor);
         }
     }
 

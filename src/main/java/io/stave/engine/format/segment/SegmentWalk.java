@@ -4,6 +4,7 @@ import io.stave.CorruptionException;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreId;
 import java.io.IOException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +22,9 @@ public final class SegmentWalk {
     private String name = "";
     private long at;
     private long end;
+    private long segmentId;
+    private long lastDropSequence;
+    private @Nullable Consumer<Drop> drops;
 
     public SegmentWalk() {}
 
@@ -35,6 +39,7 @@ public final class SegmentWalk {
      */
     public void open(ReadableFile file, StoreId storeId, long segmentId, long from, long newEnd) {
         name = file.name();
+        this.segmentId = segmentId;
         at = from;
         end = newEnd;
         window.open(file, RecordFormat.maskSeed(storeId, segmentId), newEnd);
@@ -49,7 +54,18 @@ public final class SegmentWalk {
     /** Drops the buffer and the reference to the file, without closing the file. Optional. */
     public void close() {
         window.close();
+        lastDropSequence = 0;
         cursor = new RecordCursor(); // the old cursor references the window's buffer
+    }
+
+    /** Reports the drops that begin in the ranges from now on. {@link #next} passes over their records. */
+    public void reportDrops(Consumer<Drop> listener) {
+        drops = listener;
+    }
+
+    /** The sequence of the last record of a drop that was passed since {@link #close}, or 0. */
+    public long lastDropSequence() {
+        return lastDropSequence;
     }
 
     /** The offset of the next record, or of the corruption after a failure. */
@@ -81,7 +97,13 @@ public final class SegmentWalk {
             }
             long found = at;
             int position = window.position(found);
-            if (!RecordFormat.isControlRecord(window.buffer(), position)) {
+            int kind = RecordFormat.kind(window.buffer(), position);
+            if (RecordFormat.isDropKind(kind)) {
+                lastDropSequence = RecordFormat.sequence(window.buffer(), position);
+                if (drops != null && kind == RecordFormat.DROP) {
+                    drops.accept(Drop.decode(window.buffer(), position, segmentId, found));
+                }
+            } else if (!RecordFormat.isControlRecord(window.buffer(), position)) {
                 window.bind(cursor, found, length);
                 at = found + length;
                 return cursor;

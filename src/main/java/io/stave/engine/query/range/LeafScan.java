@@ -1,7 +1,9 @@
 package io.stave.engine.query.range;
 
+import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.query.rangeindex.Leaf;
+import io.stave.engine.segments.Drops;
 import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -25,7 +27,7 @@ final class LeafScan {
      *
      * @param inKeydir whether a key is in the keydir now. A later change of that reaches the leaf through its fill
      */
-    static @Nullable Leaf read(MergedKeys keys, Bounds gap, int wantedKeys, Predicate<byte[]> inKeydir)
+    static @Nullable Leaf read(MergedKeys keys, Bounds gap, int wantedKeys, Drops drops, Predicate<byte[]> inKeydir)
             throws IOException {
         keys.limit(STEPS_PER_KEY * wantedKeys);
         List<Leaf.Item> items = new ArrayList<>();
@@ -35,6 +37,9 @@ final class LeafScan {
         while (stop == null && keys.next()) {
             if (items.size() == wantedKeys || bytes > MAX_KEY_BYTES) {
                 stop = keys.key();
+                continue;
+            }
+            if (drops.hide(KeyBytes.of(keys.key()), keys.sequence())) {
                 continue;
             }
             // Until its record is published, a key has the expiry of an older one, so readers have to look it up.

@@ -3,9 +3,11 @@ package io.stave.engine.query.range;
 import io.stave.CorruptionException;
 import io.stave.Entry;
 import io.stave.StaveException;
+import io.stave.StoreIOException;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.io.FileErrors;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.query.rangeindex.Leaf;
@@ -16,14 +18,17 @@ import io.stave.engine.read.ReadAhead;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.read.SegmentFile;
 import io.stave.engine.read.SegmentReplacedException;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -104,7 +109,40 @@ public final class LiveKeys implements RangeSource {
 
     private MergedKeys mergeQuietly(Bounds bounds, Set<String> damaged) throws IOException {
         Cache current = currentCache();
-        return current.sorted.merge(() -> view(current.segments), bounds, damaged);
+        return current.sorted.merge(reads.drops(), () -> view(current.segments), bounds, damaged);
+    }
+
+    /**
+     * Visits the newest record of each key in a range, whether or not it is published, expired or hidden.
+     *
+     * @param included selects the segments to read
+     * @param visitor returns false to stop
+     * @return the key at which the visitor stopped, or null
+     */
+    public byte @Nullable [] walkRecords(Bounds bounds, Predicate<Segment> included, Predicate<MergedKeys> visitor) {
+        byte[] last = null;
+        while (true) {
+            Cache current = currentCache();
+            List<Segment> segments = new ArrayList<>(current.segments.list());
+            segments.removeIf(included.negate());
+            try {
+                MergedKeys keys = current.sorted.mergeAll(
+                        new LiveView(0, 0, segments), last == null ? bounds : bounds.after(last));
+                boolean stopped = false;
+                while (!stopped && keys.next()) {
+                    last = keys.key();
+                    stopped = !visitor.test(keys);
+                }
+                keys.close();
+                return stopped ? last : null;
+            } catch (SegmentReplacedException e) {
+                reads.ensureOpen(); // otherwise a merge has committed, and the rest is read from its outputs
+            } catch (CorruptionException e) {
+                throw events.corruption(e);
+            } catch (IOException e) {
+                throw new StoreIOException("range scan failed: " + FileErrors.describe(e), e);
+            }
+        }
     }
 
     /** Fills the gap in the range index that begins at this bound, if that is due. Returns false if it was not. */
@@ -114,9 +152,10 @@ public final class LiveKeys implements RangeSource {
                 return false;
             }
             Bounds gap = new Bounds(fill.from(), fill.to(), descending);
+            Drops drops = reads.drops(); // first: one that ends later may have its tombstones in unlisted segments
             MergedKeys keys = mergeQuietly(gap, Set.of());
             Location at = new Location();
-            Leaf leaf = LeafScan.read(keys, gap, fill.wantedKeys(), key -> isInKeydir(key, at));
+            Leaf leaf = LeafScan.read(keys, gap, fill.wantedKeys(), drops, key -> isInKeydir(key, at));
             keys.close();
             if (leaf != null) {
                 fill.install(leaf);

@@ -3,14 +3,17 @@ package io.stave.engine.query.range;
 import io.stave.CorruptionException;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.SortedHint;
+import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.query.range.DeadRanges.Span;
 import io.stave.engine.read.SegmentReplacedException;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.SegmentHint;
 import io.stave.internal.Bounds;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -30,6 +33,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SortedKeys {
 
+    /** How many keys a drop hides is unknown. This keeps its range until the dead ranges have been halved often. */
+    private static final long DROP_WEIGHT = 1 << 16;
+
+    /** Each dead range that is added copies all of them. */
+    private static final int MAX_NEW_DROPS = 1024;
+
     private final Function<Segment, ReadableFile> files;
 
     /** The segments that are sorted in memory, by id. */
@@ -41,6 +50,9 @@ public final class SortedKeys {
     private final SortedViews views;
     private final ScanWorkspace.Pool workspaces;
     private final AtomicReference<DeadRanges> dead;
+
+    /** The sequence of the newest drop that has been added to them. */
+    private volatile long lastDrop;
 
     /** For a snapshot, the sorted keys of its store. */
     private final @Nullable SortedKeys store;
@@ -61,8 +73,13 @@ public final class SortedKeys {
 
     /** Returns a factory of the sorted keys for a snapshot of this store. Must be called at its point in time. */
     public Supplier<SortedKeys> forSnapshot(Function<Segment, ReadableFile> snapshotFiles) {
+        long lastKnownDrop = lastDrop;
         DeadRanges known = Objects.requireNonNull(dead.get());
-        return () -> new SortedKeys(views, snapshotFiles, this, known);
+        return () -> {
+            SortedKeys keys = new SortedKeys(views, snapshotFiles, this, known);
+            keys.lastDrop = lastKnownDrop;
+            return keys;
+        };
     }
 
     ScanWorkspace takeWorkspace() {
@@ -72,15 +89,38 @@ public final class SortedKeys {
     /**
      * Merges the keys of all segments of a view.
      *
+     * @param drops let the scan seek past hidden keys. It may still return them
      * @param damaged the names of segments to read only up to their first corrupt record
      * @throws CorruptionException if corruption in another segment hides some of its keys
      */
-    @SuppressWarnings("ReferenceEquality")
-    public MergedKeys merge(Supplier<ScanView> current, Bounds bounds, Set<String> damaged) throws IOException {
+    public MergedKeys merge(Drops drops, Supplier<ScanView> current, Bounds bounds, Set<String> damaged)
+            throws IOException {
+        rememberNew(drops.list());
         DeadRanges known = Objects.requireNonNull(dead.get()); // before the view is taken: see DeadKeyFilter
         ScanView view = current.get();
         long published = damaged.isEmpty() ? view.published() : 0;
-        DeadKeyFilter filter = new DeadKeyFilter(known, bounds, published, view.time(), this::remember);
+        return merge(view, bounds, damaged, new DeadKeyFilter(known, bounds, published, view.time(), this::remember));
+    }
+
+    /** Like {@link #merge}, but also returns the keys that are known to be dead. */
+    MergedKeys mergeAll(ScanView view, Bounds bounds) throws IOException {
+        return merge(view, bounds, Set.of(), new DeadKeyFilter(DeadRanges.NONE, bounds, 0, 0, span -> {}));
+    }
+
+    /** A race only repeats a range or loses one, which costs time. */
+    private void rememberNew(List<Drop> drops) {
+        long known = lastDrop;
+        int oldest = Math.max(0, drops.size() - MAX_NEW_DROPS);
+        for (int i = drops.size() - 1; i >= oldest && drops.get(i).sequence() > known; i--) {
+            Drop drop = drops.get(i);
+            remember(new Span(drop.range().from(), drop.range().to(), drop.sequence(), Long.MIN_VALUE, DROP_WEIGHT));
+            lastDrop = drops.get(drops.size() - 1).sequence();
+        }
+    }
+
+    @SuppressWarnings("ReferenceEquality")
+    private MergedKeys merge(ScanView view, Bounds bounds, Set<String> damaged, DeadKeyFilter filter)
+            throws IOException {
         ScanWorkspace scan = workspaces.take();
         SortedView sortedView = views.current();
         scan.deferred().reset(sortedView);

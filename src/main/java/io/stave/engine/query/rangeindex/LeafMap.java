@@ -3,6 +3,7 @@ package io.stave.engine.query.rangeindex;
 import io.stave.engine.common.IndexMemory;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.KeyChange;
+import io.stave.internal.Bounds;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -19,6 +20,9 @@ final class LeafMap {
     private static final int MAX_UNREAD_CHANGES = 256;
 
     private static final int MAX_EVICTION_STEPS = 64;
+
+    /** Removing this many leaves one by one holds the lock for a few milliseconds. */
+    private static final int MAX_REMOVED_AT_ONCE = 2048;
 
     /** Holds the current leaf of one interval, so that a change of its keys need not touch the map. */
     private static final class Slot {
@@ -122,6 +126,22 @@ final class LeafMap {
     private Leaf purged(Leaf full) {
         Leaf live = full.withoutExpired(scanTime);
         return live.count() <= full.count() - full.count() / 4 ? live : full;
+    }
+
+    /** Removes the leaves that overlap a range. Returns false if they are too many, and some are left. */
+    boolean removeOverlapping(Bounds range) {
+        Slot first = slots.last(range.from(), true);
+        if (first != null && first.leaf.endsAfter(range.from())) {
+            remove(first);
+        }
+        for (int i = 0; i < MAX_REMOVED_AT_ONCE; i++) {
+            Slot next = slots.firstAfter(range.from());
+            if (next == null || !range.contains(next.leaf.from())) {
+                return true;
+            }
+            remove(next);
+        }
+        return false;
     }
 
     /** Records the clock time of a scan, because writers do not read the clock. Takes no lock. */

@@ -7,6 +7,7 @@ import io.stave.engine.keydir.Location;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.log.KeyChange;
+import io.stave.internal.Bounds;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -323,6 +324,21 @@ public final class RangeIndex implements IndexMemory.User {
             stamp++;
             expiryDeferred = false;
             applyAll(group, false);
+        }
+    }
+
+    /** Called after {@link #publishing} for each range that the group drops. Discards what is known of it. */
+    public void dropping(Bounds range) {
+        Fill running = fill;
+        if (running != null) {
+            running.missedChanges = true;
+        }
+        try {
+            if (!leaves.removeOverlapping(range)) {
+                clear();
+            }
+        } catch (OutOfMemoryError e) {
+            clear();
         }
     }
 

@@ -16,9 +16,11 @@ import io.stave.engine.lock.Mutex;
 import io.stave.engine.lock.StackGuard;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.spi.ExpiryCursor;
+import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +42,7 @@ public final class SpaceSizes {
 
     private final class Counter {
         final ByteBuffer prefix;
+        final Bounds keys;
 
         /**
          * The keys that had expired by this time are unknown, so the counter is wrong if the clock goes back further.
@@ -51,10 +54,11 @@ public final class SpaceSizes {
         ExpiringKeys.@Nullable Space expiring;
 
         boolean complete;
-        boolean dropped;
+        boolean discarded;
 
-        Counter(ByteBuffer prefix, long since) {
-            this.prefix = prefix;
+        Counter(Bounds keys, long since) {
+            this.prefix = ByteBuffer.wrap(keys.from());
+            this.keys = keys;
             this.since = since;
         }
 
@@ -135,12 +139,12 @@ public final class SpaceSizes {
                 if (counter.isValidAt(now)) {
                     return counter.size(now);
                 }
-                drop(counter);
+                discard(counter);
             }
             snapshot = snapshots.get();
-            counter = new Counter(prefix, snapshot.time().toEpochMilli());
-            counter.dropped = closed || counters.containsKey(prefix) || !makeRoom();
-            if (!counter.dropped) {
+            counter = new Counter(new Bounds(from, to, false), snapshot.time().toEpochMilli());
+            counter.discarded = closed || counters.containsKey(prefix) || !makeRoom();
+            if (!counter.discarded) {
                 counters.put(prefix, counter);
                 spaces = counters.size();
             }
@@ -161,7 +165,7 @@ public final class SpaceSizes {
                     .filter(counter -> counter.complete && !counter.hasExpiringKeys())
                     .filter(counter -> counter.permanent <= MAX_SMALL_KEYS)
                     .findAny()
-                    .ifPresent(this::drop);
+                    .ifPresent(this::discard);
         }
         return counters.size() < MAX_SPACES;
     }
@@ -215,7 +219,7 @@ public final class SpaceSizes {
         Location record = new Location();
         lock.lock();
         try {
-            if (!counter.dropped
+            if (!counter.discarded
                     && reads.findWhileOpen(fingerprint.high, fingerprint.low, key, record)
                     && expires(record)) {
                 change(counter, fingerprint.high, fingerprint.low, null, true, expiry);
@@ -231,7 +235,7 @@ public final class SpaceSizes {
             counter.permanent += permanent;
             counter.complete = complete;
             if (!complete) {
-                drop(counter);
+                discard(counter);
             }
         } finally {
             lock.unlock();
@@ -260,6 +264,20 @@ public final class SpaceSizes {
         }
     }
 
+    /** Called under the lock before a drop is visible. The spaces that it touches are counted again when asked for. */
+    @SuppressWarnings("GuardedBy") // as above
+    public void dropping(Bounds range) {
+        try {
+            for (Counter counter : List.copyOf(counters.values())) {
+                if (counter.keys.overlaps(range)) {
+                    discard(counter);
+                }
+            }
+        } catch (OutOfMemoryError e) {
+            discardAll();
+        }
+    }
+
     @GuardedBy("lock")
     private void changed(long high, int low, Key key, @Nullable Location previous, boolean present, long expiry) {
         assert lock.isHeldByCurrentThread();
@@ -271,11 +289,11 @@ public final class SpaceSizes {
             change(space, high, low, previous, present, expiry);
             change(counters.get(WHOLE_STORE), high, low, previous, present, expiry);
         } catch (OutOfMemoryError e) {
-            dropAll();
+            discardAll();
         }
     }
 
-    /** Without memory for an expiry, the counters are dropped, and the write is not affected. */
+    /** Without memory for an expiry, the counters are discarded, and the write is not affected. */
     @GuardedBy("lock")
     private void change(
             @Nullable Counter counter, long high, int low, @Nullable Location previous, boolean present, long expiry) {
@@ -287,25 +305,25 @@ public final class SpaceSizes {
                 counter.add(high, low, expiry);
             }
         } catch (RuntimeException e) {
-            dropAll();
+            discardAll();
         }
     }
 
     /** The table cannot list the expiries of one space, so all are freed together. That is rare. */
     @GuardedBy("lock")
-    private void drop(Counter counter) {
-        if (!counter.dropped && counter.hasExpiringKeys()) {
-            dropAll();
-        } else if (!counter.dropped) {
-            counter.dropped = true;
+    private void discard(Counter counter) {
+        if (!counter.discarded && counter.hasExpiringKeys()) {
+            discardAll();
+        } else if (!counter.discarded) {
+            counter.discarded = true;
             counters.remove(counter.prefix);
             spaces = counters.size();
         }
     }
 
     @GuardedBy("lock")
-    private void dropAll() {
-        counters.values().forEach(counter -> counter.dropped = true);
+    private void discardAll() {
+        counters.values().forEach(counter -> counter.discarded = true);
         counters.clear();
         spaces = 0;
         ExpiringKeys all = expiringKeys;
@@ -325,7 +343,7 @@ public final class SpaceSizes {
         lock.lock();
         try {
             closed = true;
-            dropAll();
+            discardAll();
         } finally {
             lock.unlock();
         }

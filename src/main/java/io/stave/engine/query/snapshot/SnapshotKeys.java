@@ -79,7 +79,7 @@ final class SnapshotKeys implements RangeSource {
 
     private MergedKeys merge(Bounds bounds, Set<String> damaged) throws IOException {
         try {
-            return snapshot.keys().merge(this::view, bounds, damaged);
+            return snapshot.keys().merge(snapshot.point().drops(), this::view, bounds, damaged);
         } catch (CorruptionException e) {
             throw snapshots.corruption(e);
         } catch (IOException e) {

@@ -3,6 +3,7 @@ package io.stave.engine.query.snapshot;
 import io.stave.Entry;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.Overlay;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.write.Publication.LogEnd;
@@ -19,13 +20,15 @@ import org.jspecify.annotations.Nullable;
  * @param partlyPublished whether the store had stopped in the middle of publishing the last group before {@code end}.
  *     If so, a key's latest record may not be the visible one
  * @param overlay the overlay that such a group has left in place if it contains a batch, or null
+ * @param drops the drops that were unfinished. They hide their records from the snapshot even after they have ended
  */
 record SnapshotPoint(
         LogEnd end,
         long time,
         SegmentSet set,
         boolean partlyPublished,
-        @Nullable Overlay overlay) {
+        @Nullable Overlay overlay,
+        Drops drops) {
 
     /** A segment and its length in the snapshot. */
     record Extent(Segment segment, long length) {}

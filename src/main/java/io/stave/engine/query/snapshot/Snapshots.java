@@ -55,6 +55,7 @@ public final class Snapshots {
     // Written under the lock, so that statistics need not wait for it.
     private volatile int openCount;
     private volatile long oldestOpenedNanos;
+    private volatile long oldestSequence = Long.MAX_VALUE;
     private volatile int transactionCount;
     private volatile long oldestTransactionNanos;
 
@@ -113,7 +114,8 @@ public final class Snapshots {
             long time = store.clock().now();
             boolean partlyPublished = end.sequence() > publication.published();
             OpenSnapshot snapshot = files.hold(serial -> {
-                SnapshotPoint point = new SnapshotPoint(end, time, currentSegments(), partlyPublished, reads.overlay());
+                SnapshotPoint point = new SnapshotPoint(
+                        end, time, currentSegments(), partlyPublished, reads.overlay(), reads.drops());
                 return new OpenSnapshot(this, serial, point, storeKeys, ofTransaction);
             });
             try {
@@ -154,6 +156,7 @@ public final class Snapshots {
         if (undo.openCount() > 0) {
             oldestOpenedNanos = undo.snapshot(0).openedNanos();
         }
+        oldestSequence = undo.openCount() > 0 ? undo.snapshot(0).point().sequence() : Long.MAX_VALUE;
         openCount = undo.openCount();
     }
 
@@ -286,6 +289,11 @@ public final class Snapshots {
         int count = transactionCount;
         long oldest = oldestTransactionNanos;
         return counters.stats(count, count == 0 ? 0 : System.nanoTime() - oldest);
+    }
+
+    /** The sequence of the oldest open snapshot, or {@link Long#MAX_VALUE}. */
+    public long oldestSequence() {
+        return oldestSequence;
     }
 
     public boolean anyOpen() {

@@ -6,6 +6,7 @@ import io.stave.engine.keydir.Location;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.read.ReadContext;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.Segment;
@@ -71,7 +72,7 @@ public final class UndoRecorder {
                 if (i + ReadPath.PREFETCH_BATCH < group.count()) {
                     prefetched += keydir.prefetch(group.high(i + ReadPath.PREFETCH_BATCH));
                 }
-                if (keydir.find(group.high(i), group.low(i), group.key(i), present)) {
+                if (!group.isDrop(i) && isSeen(group.high(i), group.low(i), group.key(i))) {
                     complete &= record(group, i);
                 }
             }
@@ -84,6 +85,15 @@ public final class UndoRecorder {
         } finally {
             epoch.exit(slot);
         }
+    }
+
+    /** Looks a key up. What a drop hides from the oldest snapshot, it hides from all. */
+    private boolean isSeen(long high, int low, Key key) {
+        if (log.openCount() == 0 || !keydir.find(high, low, key, present)) {
+            return false;
+        }
+        Drops drops = log.snapshot(0).point().drops();
+        return drops.isEmpty() || !drops.hide(key, segments.get(present.segment), present.offset);
     }
 
     private boolean record(GroupRecords group, int i) {
@@ -143,9 +153,7 @@ public final class UndoRecorder {
     public void expiring(long high, int low, Key key, Location record, long sequence) {
         int slot = epoch.enter();
         try {
-            if (keydir.find(high, low, key, present)
-                    && present.segment == record.segment
-                    && present.offset == record.offset) {
+            if (isSeen(high, low, key) && present.segment == record.segment && present.offset == record.offset) {
                 log.record(high, low, present, needingSequence() == null ? 0 : sequence);
             }
         } finally {

@@ -10,6 +10,7 @@ import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Overlay;
 import io.stave.engine.segments.ReaderEpoch;
@@ -74,7 +75,7 @@ final class VisibilityCheck {
         try {
             // Check inside the epoch, because closing the store waits for readers that found it open.
             snapshot.ensureOpen();
-            live = wasLive(segment, offset, sequence);
+            live = !snapshot.point().drops().hide(range, sequence) && wasLive(segment, offset, sequence);
         } catch (IllegalStateException e) {
             snapshot.ensureOpen();
             throw e;
@@ -94,6 +95,7 @@ final class VisibilityCheck {
         try {
             snapshot.ensureOpen();
             found = find(key);
+            found = isDropped(key, found) ? Found.NOWHERE : found;
         } catch (IllegalStateException e) {
             snapshot.ensureOpen();
             throw e;
@@ -105,6 +107,17 @@ final class VisibilityCheck {
             readLength();
         }
         return found;
+    }
+
+    private boolean isDropped(KeyBytes key, Found found) {
+        Drops drops = snapshot.point().drops();
+        return !drops.isEmpty()
+                && switch (found) {
+                    case NOWHERE -> false;
+                    case IN_SNAPSHOT -> drops.hide(key, snapshot.point().segment(present.segment), present.offset);
+                    case IN_OTHER_SEGMENT -> drops.hide(key, segment(), present.offset);
+                    case BY_SEQUENCE -> drops.hide(key, sequence());
+                };
     }
 
     private void readLength() {

@@ -158,7 +158,8 @@ final class NodeStats {
                 new Stats.Sizes(
                         a.sizes().spaces() + b.sizes().spaces(),
                         a.sizes().bytes() + b.sizes().bytes()),
-                sum(a.transactions(), b.transactions()));
+                sum(a.transactions(), b.transactions()),
+                a.unfinishedDrops() + b.unfinishedDrops());
     }
 
     private static Stats.Transactions sum(Stats.Transactions a, Stats.Transactions b) {

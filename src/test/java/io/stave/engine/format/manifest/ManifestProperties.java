@@ -140,11 +140,11 @@ class ManifestProperties {
     void newerManifestVersionThrowsFormatVersionException() throws IOException {
         byte[] bytes = bytes(Manifest.first(STORE, SECRET));
         ByteBuffer header = ByteBuffer.wrap(bytes).order(java.nio.ByteOrder.LITTLE_ENDIAN);
-        header.putInt(8, 3);
+        header.putInt(8, 4);
         FileHeader.writeChecksum(header);
         FormatVersionException e = assertThrows(FormatVersionException.class, () -> read(bytes));
         assertEquals(ManifestFile.NAME, e.file());
-        assertEquals(3, e.found());
+        assertEquals(4, e.found());
     }
 
     /** Such content was not written by this release, so it is rejected rather than interpreted. */

@@ -359,7 +359,7 @@ class SegmentScannerTest {
         assertEquals(Stop.DAMAGE, first.stop());
         ScanResult second =
                 scanner.scan(other.file(other.toBytes()), other.header, other.end(), true, r -> seen.add(Seen.of(r)));
-        assertEquals(other.scan(other.toBytes(), new ArrayList<>()), second);
+        assertEquals(other.scan(other.toBytes(), new ArrayList<>()).toString(), second.toString());
         assertEquals(other.records, seen);
     }
 

@@ -16,6 +16,7 @@ import io.stave.StoreClosedException;
 import io.stave.TypedStave;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.Background;
@@ -66,6 +67,23 @@ class SpaceSizesTest {
         table = store.space("table").typed(Codec.INTEGER, Codec.STRING);
         for (int i = 0; i < 1000; i++) {
             table.put(i, "value", i % 2 == 0 ? WriteOptions.defaults() : expiring(i));
+        }
+    }
+
+    @Test
+    void writesWhileTheKeydirLoadsKeepTheSize(@TempDir Path other) throws IOException {
+        try (Stave saved = Engine.open(RealDirectory.open(other), Options.defaults(), true)) {
+            saved.space("s").put(new byte[] {1}, new byte[1]);
+            saved.space("s").put(new byte[] {2}, new byte[1]);
+            StoreInternals.saveImage(saved);
+        }
+        try (Stave loading = Engine.open(RealDirectory.open(other), Options.defaults(), true)) {
+            assertTrue(StoreInternals.keydirLoad(loading).isDeferred());
+            assertEquals(2, loading.space("s").size());
+            loading.space("s").put(new byte[] {1}, new byte[1]);
+            assertEquals(2, loading.space("s").size());
+            loading.space("s").delete(new byte[] {2});
+            assertEquals(1, loading.space("s").size());
         }
     }
 

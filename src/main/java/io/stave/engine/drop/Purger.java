@@ -1,0 +1,318 @@
+package io.stave.engine.drop;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.stave.CorruptionException;
+import io.stave.DiskRoom;
+import io.stave.StaveException;
+import io.stave.StoreClosedException;
+import io.stave.StoreFailedException;
+import io.stave.StoreFullException;
+import io.stave.engine.common.NanoClock;
+import io.stave.engine.common.RecoverableErrors.Work;
+import io.stave.engine.common.Worker;
+import io.stave.engine.format.segment.Drop;
+import io.stave.engine.lock.LockRank;
+import io.stave.engine.lock.Mutex;
+import io.stave.engine.log.EngineContext;
+import io.stave.engine.merge.UnfinishedDrops;
+import io.stave.engine.query.Queries;
+import io.stave.engine.read.ReadPath;
+import io.stave.engine.recovery.KeydirLoad;
+import io.stave.engine.segments.Drops;
+import io.stave.engine.segments.Segment;
+import io.stave.engine.write.DropAdmission;
+import io.stave.engine.write.KeydirUpdater;
+import io.stave.engine.write.WriteQueue;
+import io.stave.internal.Bounds;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/**
+ * Finishes drops, on the {@code stave-drop} worker. A drop can end once every put that it hides is gone from the disk
+ * or has a newer record (I18).
+ *
+ * <pre>
+ *   published ──silent and large──▶ release the keys ──▶ merges delete dead segments
+ *       │                                                    │
+ *       └───────────────▶ write tombstones for the rest ◀────┘ ──▶ write the end
+ * </pre>
+ *
+ * <p>Tombstones give a change feed its deletes, and need no memory afterwards. But they take time and disk space, which
+ * a silent drop saves for the segments that merges are about to remove anyway.
+ *
+ * <p>Nothing here changes what a reader sees, and no progress is stored: an open starts again, and skips the keys that
+ * have tombstones. A drop is <em>postponed</em> while an older snapshot is open, whose undo log would need every key.
+ */
+public final class Purger implements DropAdmission, UnfinishedDrops {
+
+    // New drops wait at these limits. From half of them on, neither snapshots nor merges are waited for.
+    static final int MAX_UNFINISHED = 1024;
+    private static final int MAX_UNFINISHED_BYTES = 256 << 10;
+
+    /** Merges get this long to remove the segments of a silent drop. Its home cannot be merged meanwhile. */
+    static final long MAX_MERGE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** They get no more time once they have removed nothing for this long. */
+    static final long MAX_IDLE_MERGE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private enum Phase {
+        RELEASE,
+        AWAIT_MERGES,
+        TOMBSTONES
+    }
+
+    /** How far one drop has come. */
+    private static final class Progress {
+        Phase phase;
+        Bounds rest;
+        long releasedAt;
+
+        // The total length of the segments that are older than the drop, and when that last fell.
+        long olderBytes = Long.MAX_VALUE;
+        long shrankAt;
+
+        Progress(Drop drop) {
+            this.phase = drop.silent() ? Phase.RELEASE : Phase.TOMBSTONES;
+            this.rest = drop.range();
+        }
+    }
+
+    private final EngineContext store;
+    private final ReadPath reads;
+    private final Queries queries;
+    private final WriteQueue queue;
+    private final KeydirUpdater keydir;
+    private final KeydirLoad load;
+    private final Runnable madeGarbage;
+    private final NanoClock clock;
+    private final Worker worker;
+
+    /** Held for one step of each drop. Fair, so that a caller gets in between two passes of the worker. */
+    private final Mutex lock = new Mutex(LockRank.JOB_STEP, true);
+
+    /** By the sequence of the drop. */
+    @GuardedBy("lock")
+    private final Map<Long, Progress> progress = new HashMap<>();
+
+    /** The drops for which the worker was last woken. Leader only. */
+    private Drops seen = Drops.NONE;
+
+    private volatile boolean closed;
+
+    /** {@code madeGarbage} is called when merges have new work. */
+    public Purger(
+            EngineContext store,
+            Queries queries,
+            WriteQueue queue,
+            KeydirUpdater keydir,
+            KeydirLoad load,
+            Runnable madeGarbage) {
+        this.store = store;
+        this.reads = store.reads();
+        this.queries = queries;
+        this.queue = queue;
+        this.keydir = keydir;
+        this.load = load;
+        this.madeGarbage = madeGarbage;
+        this.clock = store.settings().clock();
+        this.worker = store.worker("stave-drop", this::work);
+    }
+
+    /** Wakes the worker for new drops. Called by the open, and by the leader after each group. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
+    public void wakeIfNeeded() {
+        Drops now = reads.drops();
+        if (now != seen) {
+            seen = now;
+            if (!now.isEmpty() && !store.settings().inline()) {
+                worker.wake();
+            }
+        }
+    }
+
+    /** At the limit, the caller finishes drops itself, and so also learns why that fails. */
+    @Override
+    public boolean admit() {
+        while (exceeds(reads.drops(), 1)) {
+            load.await();
+            boolean unused = pass();
+        }
+        try {
+            return !store.manifestEditor().retention().isOn() || store.space().pressure() != DiskRoom.Level.AMPLE;
+        } catch (IOException e) {
+            return false; // the write will report it
+        }
+    }
+
+    private static boolean exceeds(Drops drops, int divisor) {
+        return drops.list().size() >= MAX_UNFINISHED / divisor || drops.bytes() >= MAX_UNFINISHED_BYTES / divisor;
+    }
+
+    @Override
+    public void release() {
+        boolean unused = run(true);
+    }
+
+    @Override
+    public boolean finish() {
+        return run(false);
+    }
+
+    /** Drops that begin meanwhile may be left, or the call might never return. */
+    private boolean run(boolean awaitMerges) {
+        List<Drop> before = reads.drops().list();
+        if (before.isEmpty()) {
+            return false;
+        }
+        load.await();
+        long newest = before.get(before.size() - 1).sequence();
+        while (steps(drop -> drop.sequence() <= newest && !isPostponed(drop), awaitMerges)) {}
+        return true;
+    }
+
+    /** Runs one pass, and returns the delay in nanoseconds until the next. */
+    public long work() {
+        try {
+            if (reads.drops().isEmpty()) {
+                return Worker.UNTIL_WOKEN;
+            }
+            load.awaitInBackground();
+            boolean worked = pass();
+            store.errorHandler().recoverable().succeeded(Work.DROPS);
+            return worked ? 0 : POLL_NANOS;
+        } catch (StoreClosedException | StoreFailedException e) {
+            return Worker.UNTIL_WOKEN;
+        } catch (RuntimeException | OutOfMemoryError e) {
+            // The advice in a StoreFullException is meant for a caller, and the full disk is reported anyway.
+            if (!(e instanceof StoreFullException)) {
+                store.errorHandler().recoverable().failed(Work.DROPS, e);
+            }
+            return RETRY_NANOS;
+        }
+    }
+
+    /** Among too many drops, a first step ends the small ones. That usually spares the large ones. */
+    @SuppressWarnings("GuardedBy") // the predicate runs under the lock
+    private boolean pass() {
+        boolean crowded = exceeds(reads.drops(), 2);
+        return steps(drop -> !isPostponed(drop) || (crowded && !progress.containsKey(drop.sequence())), true)
+                || (crowded && steps(drop -> true, false));
+    }
+
+    private boolean isPostponed(Drop drop) {
+        return queries.snapshots().oldestSequence() < drop.sequence();
+    }
+
+    /** Takes one step for each selected drop. Returns whether any got further. */
+    private boolean steps(Predicate<Drop> selected, boolean awaitMerges) {
+        lock.lock();
+        try {
+            Tombstones tombstones =
+                    new Tombstones(reads, queue, store.settings().dropStepKeys() / 2);
+            boolean worked = false;
+            StaveException unreadable = null;
+            boolean released = false;
+            for (Drop drop : reads.drops().list()) {
+                ensureOpen();
+                Progress own = progress.get(drop.sequence());
+                boolean releases = own != null && own.phase == Phase.RELEASE;
+                try {
+                    // One large drop is released after the other, so that each frees its space early.
+                    if (selected.test(drop) && !(releases && released)) {
+                        worked |= step(drop, tombstones, awaitMerges);
+                        released |= releases;
+                    }
+                } catch (CorruptionException e) {
+                    unreadable = e; // other ranges may be intact
+                }
+            }
+            tombstones.write();
+            if (unreadable != null && !worked) {
+                throw unreadable;
+            }
+            return worked;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @GuardedBy("lock")
+    @SuppressWarnings("GuardedBy") // the lambda runs before the lock is released
+    private boolean step(Drop drop, Tombstones tombstones, boolean awaitMerges) {
+        boolean first = !progress.containsKey(drop.sequence());
+        Progress own = progress.computeIfAbsent(drop.sequence(), sequence -> new Progress(drop));
+        HiddenKeys step = HiddenKeys.find(
+                queries.keys(), drop, own.rest, store.settings().dropStepKeys(), own.phase == Phase.TOMBSTONES);
+        Bounds rest = step.rest();
+        boolean small = first && rest == null;
+        if (own.phase == Phase.RELEASE && !small) {
+            release(drop, own, step);
+            return true;
+        }
+        if (own.phase == Phase.AWAIT_MERGES && step.isWorthMerging()) {
+            boolean waits = awaitMerges && mayMerge(drop, own);
+            own.phase = waits ? own.phase : Phase.TOMBSTONES;
+            return !waits;
+        }
+        tombstones.add(drop, step, () -> {
+            if (rest != null) {
+                own.rest = rest;
+            } else {
+                progress.remove(drop.sequence());
+                madeGarbage.run(); // its home can be merged now
+            }
+        });
+        return true;
+    }
+
+    private void release(Drop drop, Progress own, HiddenKeys step) {
+        step.release(reads, keydir);
+        Bounds rest = step.rest();
+        own.rest = rest == null ? drop.range() : rest;
+        if (rest == null) {
+            own.phase = Phase.AWAIT_MERGES;
+            own.releasedAt = clock.nanos();
+            if (keydir.hasUnreferencedBlobs()) {
+                queue.force(); // the leader deletes them after an fsync
+            }
+            madeGarbage.run(); // not earlier, or merges would copy keys that are about to be released
+        }
+    }
+
+    /** Whether merges may yet remove more of the hidden puts. */
+    private boolean mayMerge(Drop drop, Progress own) {
+        long now = clock.nanos();
+        long olderBytes = reads.segments().stream()
+                .filter(segment -> segment.maxSequence() < drop.sequence())
+                .mapToLong(Segment::length)
+                .sum();
+        if (olderBytes < own.olderBytes) {
+            own.olderBytes = olderBytes;
+            own.shrankAt = now;
+        }
+        return now - own.releasedAt < MAX_MERGE_NANOS && now - own.shrankAt < MAX_IDLE_MERGE_NANOS;
+    }
+
+    private void ensureOpen() {
+        if (closed) {
+            throw new StoreClosedException();
+        }
+        store.errorHandler().check();
+    }
+
+    /** Cancels all work after its current step. The next open resumes it. */
+    @SuppressWarnings("LockNotBeforeTry") // the lock is taken only to wait for its holder
+    public void close() {
+        closed = true;
+        worker.close();
+        lock.lock();
+        lock.unlock();
+    }
+}

@@ -1,0 +1,76 @@
+package io.stave.engine.drop;
+
+import io.stave.engine.common.KeyBytes;
+import io.stave.engine.format.segment.Drop;
+import io.stave.engine.keydir.Fingerprint;
+import io.stave.engine.keydir.Location;
+import io.stave.engine.read.ReadPath;
+import io.stave.engine.write.WriteQueue;
+import io.stave.engine.write.WriteRequest;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Collects the tombstones and the ends of several drops, and writes them as one request. Not thread-safe. */
+final class Tombstones {
+
+    private final ReadPath reads;
+    private final WriteQueue queue;
+    private final int enough;
+
+    /** Drops may overlap, and a key needs only one. */
+    private final Map<ByteBuffer, KeyBytes> keys = new LinkedHashMap<>();
+
+    private final List<Drop> ended = new ArrayList<>();
+    private final List<Runnable> whenWritten = new ArrayList<>();
+    private long bytes;
+
+    /** A request is written as soon as it has {@code enough} records. */
+    Tombstones(ReadPath reads, WriteQueue queue, int enough) {
+        this.enough = enough;
+        this.reads = reads;
+        this.queue = queue;
+    }
+
+    /**
+     * Adds one step of a drop, and the drop's end if that was the last. {@code written} runs once they are published.
+     */
+    void add(Drop drop, HiddenKeys step, Runnable written) {
+        for (KeyBytes key : step.keys()) {
+            keys.put(ByteBuffer.wrap(key.array()), key);
+            bytes += key.length();
+        }
+        if (step.rest() == null) {
+            ended.add(drop);
+        }
+        whenWritten.add(written);
+        if (keys.size() + ended.size() >= enough || bytes > WriteRequest.LARGE) {
+            write();
+        }
+    }
+
+    /** A key that has been put since the drop needs no tombstone, and must not get one. */
+    void write() {
+        List<KeyBytes> absent = new ArrayList<>(keys.values());
+        Location at = new Location();
+        while (!absent.isEmpty() || !ended.isEmpty()) {
+            WriteRequest request = WriteRequest.purge(absent, ended, reads);
+            long unused = queue.write(request);
+            if (request.applied()) {
+                break;
+            }
+            absent.remove(request.result().failedCondition());
+            absent.removeIf(key -> {
+                Fingerprint fingerprint = reads.fingerprint(key);
+                return reads.findWhileOpen(fingerprint.high, fingerprint.low, key, at);
+            });
+        }
+        whenWritten.forEach(Runnable::run);
+        whenWritten.clear();
+        keys.clear();
+        ended.clear();
+        bytes = 0;
+    }
+}

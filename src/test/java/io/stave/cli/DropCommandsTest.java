@@ -1,0 +1,119 @@
+package io.stave.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.MergePolicy;
+import io.stave.Options;
+import io.stave.Snapshot;
+import io.stave.Stave;
+import io.stave.cli.inspect.StoreView;
+import io.stave.cli.terminal.ExitCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code stave drop}, and how the other commands show drops. */
+class DropCommandsTest {
+
+    private static final Options OPTIONS =
+            Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
+
+    @TempDir
+    Path store;
+
+    @BeforeEach
+    void fill() {
+        try (Stave open = Stave.open(store, OPTIONS)) {
+            for (int i = 10; i < 40; i++) {
+                open.space("old").put(bytes("k" + i), new byte[300]);
+            }
+            open.space("new").put(bytes("k10"), bytes("kept"));
+        }
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(UTF_8);
+    }
+
+    private static String run(int code, Object... arguments) {
+        CommandResult result = CommandResult.of(arguments);
+        assertEquals(code, result.code(), result::toString);
+        return result.out() + result.err();
+    }
+
+    private static void assertContains(String expected, String output) {
+        assertTrue(output.contains(expected), output);
+    }
+
+    /** The snapshot keeps the drop from being finished before the close. */
+    @SuppressWarnings("try") // the resource is only held
+    private void dropWithoutFinishing() {
+        Stave open = Stave.open(store, OPTIONS);
+        try (Snapshot older = open.snapshot();
+                open) {
+            open.space("old").drop();
+            open.space("old").put(bytes("k11"), bytes("again"));
+        }
+    }
+
+    @Test
+    void dropRemovesAPrefixOrASpace() {
+        assertContains("dropped, version 32", run(ExitCode.OK, "drop", "--space=old", "--prefix=k1", store));
+        assertEquals(
+                20,
+                run(ExitCode.OK, "scan", "--keys", "--space=old", store).lines().count());
+
+        run(ExitCode.OK, "drop", "--space=old", store);
+        try (Stave open = Stave.open(store, OPTIONS)) {
+            assertEquals(List.of("new"), open.spaces());
+        }
+    }
+
+    @Test
+    void mistakesDropNothingAndKeepTheFormat() throws IOException {
+        assertContains("specify --space", run(ExitCode.USAGE, "drop", store));
+        run(ExitCode.USAGE, "drop", "--prefix=", store);
+        run(ExitCode.USAGE, "drop", "--space=old", "--prefix=", store);
+        assertContains("'odl' has no keys", run(ExitCode.FAILED, "drop", "--space=odl", store));
+        try (StoreView view = StoreView.open(store)) {
+            assertNull(view.manifest().drops());
+        }
+    }
+
+    @Test
+    void hintFindSaysThatAKeyWasDroppedWhileTheRecordExists() {
+        dropWithoutFinishing();
+        assertContains("dropped: version 32", run(ExitCode.FAILED, "hint", "find", "--space=old", store, "k10"));
+        assertContains("live", run(ExitCode.OK, "hint", "find", "--space=old", store, "k11"));
+
+        run(ExitCode.OK, "merge", store);
+        assertFalse(run(ExitCode.FAILED, "hint", "find", "--space=old", store, "k10")
+                .contains("dropped"));
+    }
+
+    @Test
+    void reportsLeaveOutTheDroppedKeys(@TempDir Path output) throws IOException {
+        dropWithoutFinishing();
+
+        String verified = run(ExitCode.OK, "verify", store);
+        assertContains("matches the segments: 2 keys", verified);
+        assertContains("1 unfinished drop", verified);
+        assertContains("1 unfinished drop", run(ExitCode.OK, "info", store));
+        assertContains("\"live\":63,", run(ExitCode.OK, "info", "--json", store).replaceAll("\\s", ""));
+        assertContains("1 unfinished drop", run(ExitCode.OK, "manifest", store));
+        run(ExitCode.OK, "report", "--html=" + output.resolve("report.html"), store);
+        assertContains("1 unfinished drop", Files.readString(output.resolve("report.html")));
+        try (StoreView view = StoreView.open(store)) {
+            long home = view.manifest().unfinishedDrops().get(0).segmentId();
+            assertContains("32  drop", run(ExitCode.OK, "segment", "dump", store, home));
+        }
+    }
+}

@@ -1,0 +1,201 @@
+package io.stave.engine.drop;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Change;
+import io.stave.Changes;
+import io.stave.ChangesLostException;
+import io.stave.Durability;
+import io.stave.MergePolicy;
+import io.stave.Options;
+import io.stave.Snapshot;
+import io.stave.Stave;
+import io.stave.StoreFullException;
+import io.stave.engine.Engine;
+import io.stave.engine.StoreInternals;
+import io.stave.engine.common.EngineSettings;
+import io.stave.engine.common.IndexSettings;
+import io.stave.engine.common.Scheduler;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.support.Background;
+import io.stave.engine.support.TestNanoClock;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** How drops are finished: what that frees, what it writes, and what it waits for. */
+class PurgerTest extends DropStores {
+
+    private static final Options KEEPING = OPTIONS.keepChanges(Duration.ofDays(1));
+
+    @Test
+    void mergeRightAfterADropErasesItsValues() throws IOException {
+        try (Stave store = open()) {
+            for (int i = 0; i < 100; i++) {
+                store.put(key(i % 2 == 0 ? "a" : "b", i), bytes((i % 2 == 0 ? "secret" : "public").repeat(20)));
+            }
+            store.dropPrefix(bytes("a"));
+            store.merge();
+
+            assertEquals(50, store.stats().keys());
+            assertEquals(0, store.stats().unfinishedDrops());
+            for (String name : disk.list()) {
+                assertFalse(new String(disk.content(name), StandardCharsets.ISO_8859_1).contains("secret"), name);
+            }
+        }
+    }
+
+    @Test
+    void silentDropOfWholeSegmentsNeedsNoTombstones() {
+        try (Stave store = open()) {
+            fill(store, "a", 200, 300);
+            long version = store.dropPrefix(bytes("a"));
+            purge(store);
+            assertEquals(0, store.stats().keys());
+            assertEquals(0, store.stats().space().expiredBytes());
+
+            store.merge();
+            assertEquals(version + 1, store.stats().lastVersion(), "only the end of the drop was written");
+            assertEquals(0, store.stats().unfinishedDrops());
+        }
+    }
+
+    @Test
+    void silentDropThatNoMergeFollowsGetsTombstones() {
+        TestNanoClock time = new TestNanoClock();
+        EngineSettings settings = new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, time, IndexSettings.EAGER, 8);
+        try (Stave store = Engine.open(disk, OPTIONS, settings)) {
+            fill(store, "a", 200, 300);
+            store.dropPrefix(bytes("a"));
+            purge(store);
+            assertEquals(1, store.stats().unfinishedDrops());
+
+            time.now += Purger.MAX_IDLE_MERGE_NANOS;
+            purge(store);
+            assertEquals(0, store.stats().unfinishedDrops());
+        }
+        try (Stave store = open(disk.afterCrash(CrashState.syncedOnly()), OPTIONS)) {
+            assertEquals(List.of(), keys(store));
+        }
+    }
+
+    @Test
+    void followerGetsADeleteForEachKeyBeforeItsVersionPassesTheDrop() {
+        try (Stave store = open(disk, KEEPING)) {
+            fill(store, "a", 30, 1);
+            long before = store.stats().lastVersion();
+            try (Changes.Cursor follower = store.changes(new byte[0]).after(before)) {
+                store.dropPrefix(bytes("a"));
+                int deletes = 0;
+                do {
+                    assertEquals(before, follower.version());
+                    StoreInternals.purge(store);
+                    store.sync();
+                    for (Change next = follower.next(Duration.ZERO);
+                            next != null;
+                            next = follower.next(Duration.ZERO)) {
+                        deletes += next.deleted() ? 1 : 0;
+                    }
+                } while (store.stats().unfinishedDrops() > 0);
+                assertEquals(30, deletes);
+                assertEquals(store.stats().lastVersion(), follower.version());
+            }
+        }
+    }
+
+    @Test
+    void followerFromBeforeASilentDropIsToldAtOnceAndAfterARestart() {
+        try (Stave store = open(disk, OPTIONS.keepChanges(Duration.ZERO))) {
+            fill(store, "a", 30, 1);
+            long before = store.stats().lastVersion();
+            try (Changes.Cursor follower = store.changes(new byte[0]).after(before)) {
+                store.dropPrefix(bytes("a"));
+                assertThrows(ChangesLostException.class, () -> follower.next(Duration.ZERO));
+            }
+            try (Stave recovered = open(disk.afterCrash(CrashState.syncedOnly()), OPTIONS)) {
+                assertThrows(
+                        ChangesLostException.class,
+                        () -> recovered.changes(new byte[0]).after(before));
+            }
+        }
+    }
+
+    @Test
+    void snapshotsBeforeAndAfterADropNeedNoMemoryForItsKeys() {
+        try (Stave store = open(disk, KEEPING.segmentLength(1 << 20))) {
+            fill(store, "a", 2000, 1);
+            Snapshot before = store.snapshot();
+            store.dropPrefix(bytes("a"));
+            try (Snapshot after = store.snapshot()) {
+                long empty = store.stats().snapshots().undoBytes();
+                purge(store);
+                assertEquals(1, store.stats().unfinishedDrops());
+                assertEquals(2000, keys(before).size());
+
+                before.close();
+                purge(store);
+                assertEquals(0, store.stats().unfinishedDrops());
+                assertTrue(store.stats().snapshots().undoBytes() <= empty);
+                assertEquals(List.of(), keys(after));
+            }
+        }
+    }
+
+    @Test
+    void manySmallDropsStayBoundedAndSpareALargeOneThatASnapshotSees() throws IOException {
+        Options options = OPTIONS.segmentLength(1 << 16).durability(Durability.OS);
+        try (Stave store = open(disk, options)) {
+            fill(store, "a", 2000, 1);
+            try (Snapshot before = store.snapshot()) {
+                store.dropPrefix(bytes("a"));
+                for (int i = 0; i < Purger.MAX_UNFINISHED + 100; i++) {
+                    store.put(key("b", i), new byte[1]);
+                    store.dropPrefix(key("b", i));
+                    assertTrue(store.stats().unfinishedDrops() <= Purger.MAX_UNFINISHED);
+                }
+                assertTrue(store.stats().keys() > 1900);
+                assertEquals(2000, keys(before).size());
+            }
+            store.merge();
+        }
+        assertEquals(List.of(), ManifestFile.read(disk).drops());
+    }
+
+    @Test
+    void dropOnAFullDiskFreesItsSpace() {
+        disk.capacity(1 << 20);
+        try (Stave store = open(disk, KEEPING.segmentLength(1 << 16))) {
+            assertThrows(StoreFullException.class, () -> fill(store, "a", 10_000, 200));
+
+            store.dropPrefix(bytes("a"));
+            store.merge();
+            fill(store, "b", 2000, 200);
+            assertEquals(2000, keys(store).size());
+        }
+    }
+
+    @Test
+    void openFinishesTheDropsOfACheckpointInTheBackground(@TempDir Path path) {
+        Options options = Options.defaults().segmentLength(1 << 16).durability(Durability.OS);
+        try (Stave store = Stave.open(path.resolve("store"), options.mergePolicy(MergePolicy.manual()))) {
+            fill(store, "a", 5000, 200);
+            try (Snapshot postpones = store.snapshot()) {
+                store.dropPrefix(bytes("a"));
+                assertEquals(5000, keys(postpones).size());
+                store.checkpoint(path.resolve("copy"));
+            }
+        }
+        try (Stave store = Stave.open(path.resolve("copy"), options)) {
+            Background.await(
+                    () -> store.stats().unfinishedDrops() == 0 && store.stats().keys() == 0);
+        }
+    }
+}
