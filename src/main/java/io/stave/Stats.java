@@ -289,9 +289,15 @@ public record Stats(
      * @param running whether a merge is in progress
      * @param bytesRead total size of the input segments
      * @param bytesWritten total size of the output segments
+     * @param slowestDeletionNanos the slowest of the last five deletions of an input of 8 MiB or more, or 0; since 0.8
      * @since 0.1
      */
-    public record Merges(long count, boolean running, long bytesRead, long bytesWritten) {
+    public record Merges(long count, boolean running, long bytesRead, long bytesWritten, long slowestDeletionNanos) {
+
+        /** Creates the counters of merges that have deleted nothing. */
+        public Merges(long count, boolean running, long bytesRead, long bytesWritten) {
+            this(count, running, bytesRead, bytesWritten, 0);
+        }
 
         /** {@return the bytes reclaimed by merges: bytes read minus bytes written} */
         public long bytesReclaimed() {

@@ -32,6 +32,7 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
     private final ConcurrentMap<K, V> map;
     private final boolean counters;
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     TypedStave(Stave store, KeySpace space, Codec<K> keys, Codec<V> values) {
         this.store = store;
         this.space = space;
@@ -39,7 +40,7 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
         this.keys = reader.keys();
         this.values = reader.values();
         this.map = new TypedMap<>(store, space, this.keys, this.values);
-        this.counters = Codec.LONG.equals(values);
+        this.counters = values == Codec.LONG; // a record's equals would load 79 classes
     }
 
     /**

@@ -153,6 +153,7 @@ final class Recorder {
     }
 
     /** Returns the callers of the group's writes. */
+    @SuppressWarnings("ByteBufferBackingArray") // the keys wrap whole arrays
     private synchronized Set<Thread> record(GroupRecords group, SegmentAppender appender)
             throws IOException, InterruptedException {
         Set<Thread> callers = new HashSet<>();

@@ -1,9 +1,11 @@
 package io.stave.engine;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.stave.StaveException;
 import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
 import io.stave.engine.format.compression.ZstdLibrary;
+import io.stave.engine.format.summary.Summary;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.lock.StackGuard;
@@ -149,8 +151,21 @@ public final class StoreCloser {
         }
         if (components.writes.log.unsealed().isEmpty()) {
             closeCleanly();
+            saveSummary();
         }
         components.storage.space.refill();
+    }
+
+    /** Without it, the next open is only slower. */
+    private void saveSummary() {
+        try {
+            Summary summary = components.queries.summary();
+            if (!summary.isEmpty() && components.storage.space.roomForOptionalFile(summary.length())) {
+                summary.write(components.directory);
+            }
+        } catch (IOException | StaveException e) {
+            components.logger.debug("could not write " + Summary.NAME, e);
+        }
     }
 
     /** Installs the final MANIFEST. A full disk is harmless here: the reserved sequences are just skipped. */

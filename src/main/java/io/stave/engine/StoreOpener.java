@@ -104,6 +104,7 @@ public final class StoreOpener {
 
     /** Starts background work. */
     private static void start(StoreComponents components, Recovery.Recovered recovered, Options options) {
+        components.queries.restore(recovered.summary());
         components.storage.space.refill();
         ZstdLibrary.addLender(components.storage.zstdLender);
         components.writes.sealer.cleanUpAfterOpen(recovered.left(), recovered.withoutHint());

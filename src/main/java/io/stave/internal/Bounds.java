@@ -33,6 +33,16 @@ public record Bounds(byte[] from, byte @Nullable [] to, boolean descending) {
         return between(from, to);
     }
 
+    /** Returns the length of a key's key space, which ends with its first zero byte, or 0 if it has none. */
+    public static int spaceLength(byte[] key, int length) {
+        for (int i = 0; i < length; i++) {
+            if (key[i] == 0) {
+                return i + 1;
+            }
+        }
+        return 0;
+    }
+
     /** The keys that begin with {@code prefix}. */
     public static Bounds of(byte[] prefix) {
         return new Bounds(prefix.clone(), endOfPrefix(prefix), false);

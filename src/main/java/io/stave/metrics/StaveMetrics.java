@@ -328,6 +328,8 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
         list.counter(
                 "stave.merge.written", BaseUnits.BYTES, "Bytes of segments that merges wrote", stats -> stats.merges()
                         .bytesWritten());
+        list.timeGauge("stave.merge.deletion", "Slowest recent deletion of a merged segment", stats -> stats.merges()
+                .slowestDeletionNanos());
         list.gauge(
                 "stave.write.amplification",
                 "",

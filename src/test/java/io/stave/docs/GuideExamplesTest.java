@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compiles and runs every example of the guide and the integrations, each as one method of a generated class. */
+/** Compiles and runs every example of the guide and its companion pages, each as one method of a generated class. */
 class GuideExamplesTest {
 
     /** Declares what the examples use without declaring. Chunks are short, so that blobs can be small. */
@@ -171,7 +171,7 @@ class GuideExamplesTest {
 
     @Test
     void guideExamplesCompileAndRun(@TempDir Path directory) throws Exception {
-        List<Block> examples = Stream.of("docs/GUIDE.md", "docs/INTEGRATIONS.md")
+        List<Block> examples = Stream.of("docs/GUIDE.md", "docs/INTEGRATIONS.md", "docs/ROCKSDB.md")
                 .flatMap(name -> Pages.page(name).blocks("java").stream())
                 .toList();
         assertTrue(examples.size() > 10, "only " + examples.size() + " examples were found");
@@ -191,6 +191,8 @@ class GuideExamplesTest {
                 "tea/green changed to 200",
                 "paid: true, bob has 30",
                 "seats sold: 3",
+                "block of 1",
+                "the cart has [tea, milk]",
                 "[Order[id=1, customer=ann, item=tea]]",
                 "Price[cents=200, currency=EUR]",
                 "expired: true");

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,7 @@ public final class ExpiryClock {
     private final LongSupplier nanos;
     private final long openedMillis;
     private final long openedNanos;
+    private final AtomicLong latestDropping = new AtomicLong(Long.MIN_VALUE);
 
     /**
      * Creates a clock that starts now.
@@ -68,7 +70,19 @@ public final class ExpiryClock {
 
     /** The time that determines whether values may be discarded; never later than {@link #now()}. */
     public long forDropping() {
-        long now = now();
+        long time = mayDropAt(now());
+        for (long seen = latestDropping.get(); seen < time && !latestDropping.compareAndSet(seen, time); ) {
+            seen = latestDropping.get();
+        }
+        return time;
+    }
+
+    /** The highest time that {@link #forDropping} has returned. */
+    public long latestDropping() {
+        return latestDropping.get();
+    }
+
+    private long mayDropAt(long now) {
         if (clock instanceof RetainingClock retaining) {
             return Math.min(
                     now, retaining.retainsAfter()); // read second, because it is lowered before the time advances

@@ -26,6 +26,9 @@ public final class SegmentSizing {
     private static final int GROWING_SHARES = SHARES / 4;
 
     private static final int VOLUME_SHARES = 32;
+    /** Slow deletions shorten segments only to 1/N of the store. Each takes mappings, and slows down first scans. */
+    private static final int MAX_SHARES = 700;
+
     private static final int GROUPS = 4;
     private static final int SHARES_OF_GROUPS = 16;
     private static final long MIN_LENGTH = 4 << 20;
@@ -36,6 +39,7 @@ public final class SegmentSizing {
     private final LiveSegments segments;
     private final MergePolicy policy;
     private final long maxLength;
+    private final DeletionTimes deletions = new DeletionTimes();
 
     /** {@code option} is the configured segment length and {@code volume} the size of the volume, both in bytes. */
     public SegmentSizing(LiveSegments segments, MergePolicy policy, long option, long volume) {
@@ -77,7 +81,7 @@ public final class SegmentSizing {
         long stored = stored();
         long dead = segments.list().stream().mapToLong(Segment::deadBytes).sum();
         boolean growing = dead < GarbageMarks.low(policy, stored - dead, minGarbage()) / 4;
-        return of(stored, growing ? GROWING_SHARES : SHARES);
+        return Math.min(of(stored, growing ? GROWING_SHARES : SHARES), deletable(stored));
     }
 
     /**
@@ -87,7 +91,16 @@ public final class SegmentSizing {
      */
     public long ofMerge(List<Segment> inputs) {
         long longest = inputs.stream().mapToLong(Segment::length).reduce(now(), Math::max);
-        return Math.min(longest, Math.max(maxLength, MIN_LENGTH));
+        return Math.min(Math.min(longest, Math.max(maxLength, MIN_LENGTH)), deletable(stored()));
+    }
+
+    /** Where these are slow, {@link #ofLog} and {@link #ofMerge} are shorter. Merges are planned as before. */
+    public DeletionTimes deletions() {
+        return deletions;
+    }
+
+    long deletable(long stored) {
+        return Math.max(deletions.maxLength(), stored / MAX_SHARES) / PageCache.BLOCK * PageCache.BLOCK;
     }
 
     /** Like {@link #now}, for a store of {@code storeBytes}. */

@@ -124,11 +124,14 @@ public final class ImageSaver {
         long bytes = load.keydir().bytes();
         long keys = load.keydir().count();
         long started = System.nanoTime();
-        boolean spareTime = catchUp || (idle && changes.getAsLong() == changesAtTick) || started - nextSpareTime >= 0;
+        boolean stillIdle = !catchUp && idle && changes.getAsLong() == changesAtTick;
+        boolean spareTime = catchUp || started - nextSpareTime >= 0;
 
-        List<Integer> tables = policy().due(changes.getAsLong(), keys, spareTime, SavePolicy.BATCH);
+        List<Integer> tables = stillIdle
+                ? policy().dueWhenIdle(changes.getAsLong(), keys, SavePolicy.BATCH)
+                : policy().due(changes.getAsLong(), keys, spareTime, SavePolicy.BATCH);
         if (tables.isEmpty()) {
-            upToDate = spareTime;
+            upToDate = stillIdle;
             return false;
         }
         // A new image must fit twice, so that it is not evicted as soon as it is complete.

@@ -32,6 +32,9 @@ final class SavePolicy {
     /** A table is behind at a lag of 1/N of the keys. */
     private static final int BEHIND_DIVISOR = 64;
 
+    /** For an idle store, a lag of 1/N of the minimum is worth a save. */
+    private static final int IDLE_DIVISOR = 8;
+
     /** A count of changes so far back that the table is overdue, but that cannot overflow. */
     private static final long NEVER = Long.MIN_VALUE / 2;
 
@@ -74,12 +77,21 @@ final class SavePolicy {
      * @param spareTime whether to include all that are behind
      */
     List<Integer> due(long changes, long keys, boolean spareTime, int max) {
+        return due(changes, keys, spareTime, max, minLag);
+    }
+
+    /** The same for an idle store. An open reads a whole hint for even a few changes. */
+    List<Integer> dueWhenIdle(long changes, long keys, int max) {
+        return due(changes, keys, true, max, minLag / IDLE_DIVISOR);
+    }
+
+    private List<Integer> due(long changes, long keys, boolean spareTime, int max, long worthSaving) {
         long cycle = cycle(keys);
         List<Integer> behind = new ArrayList<>();
         long overdue = 0;
         for (int table = 0; table < savedAt.length; table++) {
             long lag = changes - savedAt[table];
-            if (lag > Math.max(minLag, keys / BEHIND_DIVISOR)) {
+            if (lag > Math.max(worthSaving, keys / BEHIND_DIVISOR)) {
                 behind.add(table);
                 overdue += lag > cycle + cycle / 4 ? 1 : 0;
             }

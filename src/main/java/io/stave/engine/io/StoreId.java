@@ -1,7 +1,6 @@
 package io.stave.engine.io;
 
 import java.nio.ByteBuffer;
-import java.security.SecureRandom;
 import java.util.HexFormat;
 
 /**
@@ -17,8 +16,8 @@ public record StoreId(long high, long low) {
     public static final int LENGTH = 8 + 8;
 
     public static StoreId random() {
-        SecureRandom random = new SecureRandom();
-        return new StoreId(random.nextLong(), random.nextLong());
+        ByteBuffer random = RandomBytes.next(2 * Long.BYTES);
+        return new StoreId(random.getLong(), random.getLong());
     }
 
     /** Reads an id at absolute position {@code at} of a little-endian buffer. */

@@ -1,6 +1,7 @@
 package io.stave.engine.merge;
 
 import io.stave.engine.common.NanoClock;
+import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.log.EngineContext;
@@ -13,6 +14,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Deletes the inputs of committed merges, once no reader or snapshot needs them.
@@ -40,6 +42,7 @@ public final class InputDeleter {
     private volatile int lastRound;
 
     private volatile boolean closed;
+    private final AtomicBoolean warned = new AtomicBoolean();
 
     /** Worker only. */
     private long pauseUntil;
@@ -109,8 +112,22 @@ public final class InputDeleter {
 
     private void delete(Segment input) {
         input.hint().close();
+        long started = clock.nanos();
         if (obsoleteFiles.delete(input.name())) {
+            measured(input, clock.nanos() - started);
             obsoleteFiles.delete(HintFile.name(input.id()));
+        }
+    }
+
+    private void measured(Segment input, long nanos) {
+        if (store.sizing().deletions().add(input.length(), nanos) && !warned.getAndSet(true)) {
+            new StoreLog(store.directory().path())
+                    .warn(
+                            "deleting a merged segment of " + (input.length() >> 20) + " MiB took "
+                                    + TimeUnit.NANOSECONDS.toMillis(nanos) + " ms, which may stall reads, so new"
+                                    + " segments will be shorter. If the file system is mounted with 'discard', mount"
+                                    + " it without, and run fstrim at a quiet time instead.",
+                            null);
         }
     }
 

@@ -113,6 +113,11 @@ public final class Merger {
         this.logger = new StoreLog(directory.path());
     }
 
+    /** How long the slowest recent deletion of an input took. */
+    public long slowestDeletionNanos() {
+        return store.sizing().deletions().slowestNanos();
+    }
+
     /** Merges the chosen segments, or all if {@code chosen} is null. */
     public MergeReport merge(@Nullable Collection<Long> chosen) {
         return reported(false, merged -> {

@@ -3,11 +3,13 @@ package io.stave.engine.query;
 import io.stave.Snapshot;
 import io.stave.Stats;
 import io.stave.engine.common.KeydirMemory;
+import io.stave.engine.format.summary.Summary;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.keydir.TableMemory;
 import io.stave.engine.log.EngineContext;
 import io.stave.engine.log.GroupRecords;
+import io.stave.engine.query.range.BulkFill;
 import io.stave.engine.query.range.LiveKeys;
 import io.stave.engine.query.range.SortedViews;
 import io.stave.engine.query.range.Timeline;
@@ -28,6 +30,7 @@ public final class Queries implements PublicationListener {
 
     private final Snapshots snapshots;
     private final RangeIndex index;
+    private final BulkFill bulkFill;
     private final SpaceSizes sizes;
     private final SortedViews views;
     private final LiveKeys keys;
@@ -46,8 +49,9 @@ public final class Queries implements PublicationListener {
                 publication.lock(), publication::published, store.settings().index());
         this.sizes = new SpaceSizes(publication.lock(), store.reads(), store.clock(), memory);
         this.views = new SortedViews(store.reads()::segments, store.directory(), store.settings());
+        this.bulkFill = new BulkFill(index, store.settings().scheduler());
         Timeline timeline = new Timeline(publication::published, store.clock()::now);
-        this.keys = new LiveKeys(store.reads(), store.events(), timeline, views, index, this::size);
+        this.keys = new LiveKeys(store.reads(), store.events(), timeline, views, bulkFill, this::size);
     }
 
     public Snapshot snapshot() {
@@ -84,8 +88,22 @@ public final class Queries implements PublicationListener {
         return sizes.stats();
     }
 
+    /** Returns what is worth knowing at the next open. No write may follow. */
+    public Summary summary() {
+        return new Summary(sizes.known(), keys.longDeadRanges());
+    }
+
+    /** Takes over the summary of the last close, before the first write. */
+    public void restore(Summary summary) {
+        if (!summary.isEmpty()) {
+            sizes.restore(summary.counts());
+            keys.sorted().restore(summary.deadRanges());
+        }
+    }
+
     /** Ends all snapshots, and frees the range index and the counts. */
     public void close() {
+        bulkFill.close();
         snapshots.close();
         index.close();
         sizes.close();

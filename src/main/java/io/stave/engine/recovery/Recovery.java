@@ -15,6 +15,7 @@ import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.format.manifest.StoreSecret;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.format.summary.Summary;
 import io.stave.engine.io.FileInUseException;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.ReadableFile;
@@ -93,6 +94,7 @@ public final class Recovery {
      * @param blobs already reconciled, unless the load is deferred
      * @param left obsolete files to delete in the background
      * @param withoutHint the segments whose hint files must be written in the background
+     * @param summary what the last close has left, if nothing has changed since
      */
     public record Recovered(
             Manifest manifest,
@@ -103,7 +105,8 @@ public final class Recovery {
             LiveSegments segments,
             BlobInventory blobs,
             List<String> left,
-            List<ListedSegment> withoutHint) {}
+            List<ListedSegment> withoutHint,
+            Summary summary) {}
 
     /**
      * Recovers the store, or creates one if the directory has none.
@@ -184,11 +187,22 @@ public final class Recovery {
                     segments,
                     blobs,
                     directory.exists(StoreFiles.OLD_KEYDIR) ? List.of(StoreFiles.OLD_KEYDIR) : List.of(),
-                    withoutHint);
+                    withoutHint,
+                    takeSummary(manifest));
         } catch (IOException | RuntimeException | Error e) {
             mapped.forEach(segment -> segment.mapping().release());
             throw e;
         }
+    }
+
+    /** Deletes the file, since it may name keys that a merge is going to erase. */
+    private Summary takeSummary(Manifest found) throws IOException {
+        if (!directory.exists(Summary.NAME)) {
+            return Summary.EMPTY;
+        }
+        Summary summary = Summary.read(directory, found);
+        boolean unused = new ObsoleteFiles(directory).delete(Summary.NAME);
+        return summary;
     }
 
     private Manifest act(RecoveryPlan plan, Manifest manifest, Collection<String> unusableTables) throws IOException {

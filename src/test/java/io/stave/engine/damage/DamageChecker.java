@@ -264,7 +264,7 @@ final class DamageChecker {
 
     private void checkNewerOrUnreadable(StaveException e) {
         if (e instanceof FormatVersionException newer) {
-            require(touched.contains(newer.file()) && newer.found() == 3, "refused for another reason: " + e);
+            require(touched.contains(newer.file()) && newer.found() == 9, "refused for another reason: " + e);
             return;
         }
         require(e instanceof StoreIOException, "refused with " + e);

@@ -9,6 +9,7 @@ import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
+import io.stave.engine.keydir.Fingerprint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -97,6 +98,15 @@ public final class ManifestFile {
                     && ManifestFormat.encode(ManifestFormat.decode(readBytes(file, NAME), NAME))
                             .equals(ManifestFormat.encode(manifest));
         }
+    }
+
+    /** Returns a hash of everything in a manifest, which is keyed with its secret. */
+    @SuppressWarnings("ByteBufferBackingArray") // a whole heap buffer
+    public static long fingerprint(Manifest manifest) {
+        ByteBuffer encoded = ManifestFormat.encode(manifest);
+        Fingerprint fingerprint = new Fingerprint();
+        manifest.secret().hash().hash(encoded.array(), 0, encoded.limit(), fingerprint);
+        return fingerprint.high;
     }
 
     /**

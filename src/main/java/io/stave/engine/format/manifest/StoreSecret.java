@@ -1,7 +1,8 @@
 package io.stave.engine.format.manifest;
 
+import io.stave.engine.io.RandomBytes;
 import io.stave.engine.keydir.KeyHash;
-import java.security.SecureRandom;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 public record StoreSecret(long first, long second) {
 
     public static StoreSecret random() {
-        SecureRandom random = new SecureRandom();
-        return new StoreSecret(random.nextLong(), random.nextLong());
+        ByteBuffer random = RandomBytes.next(2 * Long.BYTES);
+        return new StoreSecret(random.getLong(), random.getLong());
     }
 
     /** Returns the fingerprint hash with this key. */

@@ -69,6 +69,20 @@ final class DeadRanges {
         return index >= 0 && index < spans.length ? spans[index] : null;
     }
 
+    /** Returns the heaviest {@code max} ranges of at least this weight. */
+    List<Span> heaviest(int max, long minWeight) {
+        List<Span> heavy = new ArrayList<>();
+        for (Span span : spans) {
+            if (span.weight >= minWeight) {
+                heavy.add(span);
+            }
+        }
+        if (heavy.size() > max) {
+            heavy.sort((one, other) -> Long.compare(other.weight, one.weight));
+        }
+        return heavy.subList(0, Math.min(max, heavy.size()));
+    }
+
     /** The index of the first range with keys at or after {@code key}. */
     int firstFrom(byte[] key) {
         int low = 0;

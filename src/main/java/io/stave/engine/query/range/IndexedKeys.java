@@ -38,6 +38,9 @@ public final class IndexedKeys extends CandidateKeys implements ReadAhead.KnownL
     private @Nullable Leaf leaf;
     private long stamp;
 
+    /** Whether the scan has started outside all leaves. */
+    private boolean inGap;
+
     // The positions in the leaf that remain: from the next one up to the end, which is exclusive.
     private int next;
     private int end;
@@ -73,7 +76,10 @@ public final class IndexedKeys extends CandidateKeys implements ReadAhead.KnownL
                 long start = index.pacer().now();
                 merged = segments.open(remaining);
                 boolean found = merged.next();
-                index.pacer().missed(start);
+                long nanos = index.pacer().missed(start);
+                if (inGap) {
+                    store.missed(remaining, nanos);
+                }
                 return found;
             }
         }
@@ -110,6 +116,7 @@ public final class IndexedKeys extends CandidateKeys implements ReadAhead.KnownL
         } else if (found != null && leaf == null) {
             index.pacer().hit();
         }
+        inGap = found == null && leaf == null;
         if (found == null
                 || found.validity().removedAt() > sequence
                 || found.validity().notBefore() > time) {

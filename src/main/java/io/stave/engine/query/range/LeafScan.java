@@ -3,6 +3,7 @@ package io.stave.engine.query.range;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.query.rangeindex.Leaf;
+import io.stave.engine.query.rangeindex.RangeIndex;
 import io.stave.engine.segments.Drops;
 import io.stave.internal.Bounds;
 import java.io.IOException;
@@ -10,9 +11,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
-/** Reads the first keys of a gap in the range index from the segments, to make a leaf of them. */
+/** Reads the first keys of a gap in the range index from the segments, to make leaves of them. */
 final class LeafScan {
 
     /** Bounds the time of a fill that runs into deleted keys, which its scan may never have asked for. */
@@ -23,21 +23,27 @@ final class LeafScan {
     private LeafScan() {}
 
     /**
-     * Returns a leaf that begins where the gap does, in scan order, or null if the scan got nowhere.
+     * Returns adjacent leaves that begin where the gap does, in scan order. There are none if the scan got nowhere.
      *
-     * @param inKeydir whether a key is in the keydir now. A later change of that reaches the leaf through its fill
+     * @param inKeydir whether a key is in the keydir now. A later change of that reaches the leaves through their fill
      */
-    static @Nullable Leaf read(MergedKeys keys, Bounds gap, int wantedKeys, Drops drops, Predicate<byte[]> inKeydir)
+    static List<Leaf> read(MergedKeys keys, Bounds gap, RangeIndex.Fill fill, Drops drops, Predicate<byte[]> inKeydir)
             throws IOException {
-        keys.limit(STEPS_PER_KEY * wantedKeys);
+        keys.limit(STEPS_PER_KEY * fill.wantedKeys() * fill.wantedLeaves());
+        List<Leaf> leaves = new ArrayList<>();
         List<Leaf.Item> items = new ArrayList<>();
+        Bounds rest = gap;
         long unpublished = 0;
         int bytes = 0;
-        byte[] stop = null;
-        while (stop == null && keys.next()) {
-            if (items.size() == wantedKeys || bytes > MAX_KEY_BYTES) {
-                stop = keys.key();
-                continue;
+        while (keys.next()) {
+            if (items.size() == fill.wantedKeys() || bytes > MAX_KEY_BYTES) {
+                leaves.add(leaf(rest.before(keys.key()), items, unpublished, keys));
+                if (leaves.size() == fill.wantedLeaves()) {
+                    return leaves;
+                }
+                rest = rest.startAt(keys.key());
+                items.clear();
+                bytes = 0;
             }
             if (drops.hide(KeyBytes.of(keys.key()), keys.sequence())) {
                 continue;
@@ -50,13 +56,20 @@ final class LeafScan {
                 bytes += keys.key().length;
             }
         }
-        stop = stop == null ? keys.stoppedAt() : stop;
-        Bounds covered = stop == null ? gap : gap.before(stop);
-        if (gap.descending()) {
+        byte[] stop = keys.stoppedAt();
+        Bounds covered = stop == null ? rest : rest.before(stop);
+        if (!covered.isEmpty()) {
+            leaves.add(leaf(covered, items, unpublished, keys));
+        }
+        return leaves;
+    }
+
+    private static Leaf leaf(Bounds covered, List<Leaf.Item> items, long unpublished, MergedKeys keys) {
+        if (covered.descending()) {
             Collections.reverse(items);
         }
         Leaf.Validity validity =
                 new Leaf.Validity(unpublished, unpublished, keys.filter().notBefore());
-        return covered.isEmpty() ? null : Leaf.of(covered.from(), covered.to(), items, validity);
+        return Leaf.of(covered.from(), covered.to(), items, validity);
     }
 }

@@ -7,9 +7,11 @@ import io.stave.StoreIOException;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.summary.Summary;
 import io.stave.engine.io.FileErrors;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.query.range.DeadRanges.Span;
 import io.stave.engine.query.rangeindex.Leaf;
 import io.stave.engine.query.rangeindex.RangeIndex;
 import io.stave.engine.read.Extent;
@@ -38,6 +40,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LiveKeys implements RangeSource {
 
+    // Each range that is saved costs the close two seeks.
+    private static final int MAX_SAVED_RANGES = 64;
+    private static final int MIN_SAVED_WEIGHT = 1024;
+
     private final ReadPath reads;
     private final EventDispatcher events;
     private final Timeline timeline;
@@ -46,6 +52,8 @@ public final class LiveKeys implements RangeSource {
 
     /** Null for a read-only store, whose refresh does not learn the keys that have changed. */
     private final @Nullable RangeIndex index;
+
+    private final @Nullable BulkFill bulk;
 
     private final ToLongFunction<Bounds> sizes;
 
@@ -61,9 +69,10 @@ public final class LiveKeys implements RangeSource {
             EventDispatcher events,
             Timeline timeline,
             SortedViews views,
-            @Nullable RangeIndex index,
+            @Nullable BulkFill bulk,
             ToLongFunction<Bounds> sizes) {
-        this.index = index;
+        this.bulk = bulk;
+        this.index = bulk == null ? null : bulk.index();
         this.sizes = sizes;
         this.reads = reads;
         this.events = events;
@@ -145,24 +154,51 @@ public final class LiveKeys implements RangeSource {
         }
     }
 
+    /**
+     * Returns the longest dead ranges, each narrowed to the first and last key that it has on disk. Its own bounds may
+     * be keys that a merge has erased since.
+     */
+    public List<Summary.DeadRange> longDeadRanges() {
+        List<Summary.DeadRange> ranges = new ArrayList<>();
+        for (Span span : cache.sorted.deadRanges().heaviest(MAX_SAVED_RANGES, MIN_SAVED_WEIGHT)) {
+            Predicate<Segment> older = segment -> segment.minSequence() <= span.sequence();
+            byte[] first = walkRecords(new Bounds(span.from(), span.to(), false), older, keys -> false);
+            byte[] last = walkRecords(new Bounds(span.from(), span.to(), true), older, keys -> false);
+            if (first != null && last != null && Math.max(first.length, last.length) < Summary.MAX_KEY_LENGTH) {
+                ranges.add(new Summary.DeadRange(
+                        first, Bounds.successor(last), span.sequence(), span.notBefore(), span.weight()));
+            }
+        }
+        return ranges;
+    }
+
     /** Fills the gap in the range index that begins at this bound, if that is due. Returns false if it was not. */
     boolean fill(byte @Nullable [] bound, boolean descending) {
         try (RangeIndex.Fill fill = Objects.requireNonNull(index).beginFill(bound, descending)) {
-            if (fill == null) {
-                return false;
+            if (fill != null) {
+                fill.install(readLeaves(fill, descending));
             }
-            Bounds gap = new Bounds(fill.from(), fill.to(), descending);
-            Drops drops = reads.drops(); // first: one that ends later may have its tombstones in unlisted segments
-            MergedKeys keys = mergeQuietly(gap, Set.of());
-            Location at = new Location();
-            Leaf leaf = LeafScan.read(keys, gap, fill.wantedKeys(), drops, key -> isInKeydir(key, at));
-            keys.close();
-            if (leaf != null) {
-                fill.install(leaf);
-            }
-            return true;
+            return fill != null;
         } catch (IOException | StaveException e) {
             return false; // the scan meets the failure itself, if it concerns its own range
+        }
+    }
+
+    /** Reads the first leaves of a fill's gap. */
+    List<Leaf> readLeaves(RangeIndex.Fill fill, boolean descending) throws IOException {
+        Bounds gap = new Bounds(fill.from(), fill.to(), descending);
+        Drops drops = reads.drops(); // first: one that ends later may have its tombstones in unlisted segments
+        MergedKeys keys = mergeQuietly(gap, Set.of());
+        Location at = new Location();
+        List<Leaf> leaves = LeafScan.read(keys, gap, fill, drops, key -> isInKeydir(key, at));
+        keys.close();
+        return leaves;
+    }
+
+    /** Records that a scan has found no leaf, and has spent this long on seeks instead. */
+    void missed(Bounds scan, long nanos) {
+        if (bulk != null) {
+            bulk.missed(scan, nanos, this);
         }
     }
 

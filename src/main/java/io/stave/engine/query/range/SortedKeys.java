@@ -5,6 +5,7 @@ import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.SortedHint;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.format.summary.Summary;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.query.range.DeadRanges.Span;
 import io.stave.engine.read.SegmentReplacedException;
@@ -80,6 +81,19 @@ public final class SortedKeys {
             keys.lastDrop = lastKnownDrop;
             return keys;
         };
+    }
+
+    DeadRanges deadRanges() {
+        return Objects.requireNonNull(dead.get());
+    }
+
+    /** Takes over the dead ranges of an earlier open. */
+    public void restore(List<Summary.DeadRange> ranges) {
+        DeadRanges known = deadRanges();
+        for (Summary.DeadRange range : ranges) {
+            known = known.with(new Span(range.from(), range.to(), range.sequence(), range.notBefore(), range.weight()));
+        }
+        dead.set(known);
     }
 
     ScanWorkspace takeWorkspace() {

@@ -32,11 +32,12 @@ public final class FillPacer {
         return clock.getAsLong();
     }
 
-    /** Records a seek in the segments that began at {@code start}. */
-    public void missed(long start) {
+    /** Records a seek in the segments that began at {@code start}, and returns the time that counts. */
+    public long missed(long start) {
         long nanos = Math.min(now() - start, MAX_CREDIT_NANOS);
         missNanos = missNanos - missNanos / 8 + nanos / 8;
         earn(1 + nanos / MISS_SHARE);
+        return nanos;
     }
 
     /** Records a scan that began in a leaf. */

@@ -48,6 +48,9 @@ public final class RangeIndex implements IndexMemory.User {
     private static final int MAX_FILL_CHANGE_BYTES = 256 << 10;
     private static final int MAX_FILL_KEYS = 512;
 
+    /** Installing this many holds the lock for about 100 µs. */
+    private static final int BULK_LEAVES = 48;
+
     private static final int LOCK_SPINS = 200;
 
     private final Mutex lock;
@@ -223,7 +226,41 @@ public final class RangeIndex implements IndexMemory.User {
                 return null;
             }
             byte[] from = before ? leaves.gapStart(bound) : Objects.requireNonNull(bound);
-            Fill started = new Fill(from, before ? bound : leaves.gapEnd(from), start, evicts);
+            Fill started = new Fill(from, before ? bound : leaves.gapEnd(from), 1, start, evicts);
+            fill = started;
+            return started;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Whether there is memory for leaves that no scan has asked for. */
+    public boolean hasSpareRoom() {
+        return !closed && memory.hasSpareRoom();
+    }
+
+    /** Returns the first key from {@code from} on that no leaf covers, or null if there is none below {@code end}. */
+    public byte @Nullable [] nextGap(byte[] from, byte[] end) {
+        byte[] at = from;
+        while (at != null && Bounds.compare(at, end) < 0) {
+            Leaf leaf = leaves.find(at, false);
+            if (leaf == null) {
+                return at;
+            }
+            at = leaf.to();
+        }
+        return null;
+    }
+
+    /** Starts to fill many leaves of a gap, whatever the pacer says. Returns null if that is not possible just now. */
+    public @Nullable Fill beginBulkFill(byte[] from, byte[] end) {
+        lock.lock();
+        try {
+            if (closed || fill != null || leaves.find(from, false) != null) {
+                return null;
+            }
+            byte[] gapEnd = leaves.gapEnd(from);
+            Fill started = new Fill(from, Bounds.compare(gapEnd, end) < 0 ? gapEnd : end, BULK_LEAVES, 0, false);
             fill = started;
             return started;
         } finally {
@@ -235,6 +272,7 @@ public final class RangeIndex implements IndexMemory.User {
     public final class Fill implements AutoCloseable {
         private final byte[] from;
         private final byte @Nullable [] to;
+        private final int wantedLeaves;
         private final long start;
         private final boolean evicted;
 
@@ -244,7 +282,8 @@ public final class RangeIndex implements IndexMemory.User {
         private int changeBytes;
         private boolean missedChanges;
 
-        private Fill(byte[] from, byte @Nullable [] to, long start, boolean evicted) {
+        private Fill(byte[] from, byte @Nullable [] to, int wantedLeaves, long start, boolean evicted) {
+            this.wantedLeaves = wantedLeaves;
             this.from = from;
             this.to = to;
             this.start = start;
@@ -259,9 +298,17 @@ public final class RangeIndex implements IndexMemory.User {
             return to;
         }
 
-        /** How many keys to read. That leaves room for inserts in each of the resulting leaves. */
+        public int wantedLeaves() {
+            return wantedLeaves;
+        }
+
+        private boolean isBulk() {
+            return wantedLeaves > 1;
+        }
+
+        /** How many keys to read for each. That leaves room for inserts, for a scan's own after it is split. */
         public int wantedKeys() {
-            return leafKeys + leafKeys / 2;
+            return isBulk() ? leafKeys - leafKeys / 4 : leafKeys + leafKeys / 2;
         }
 
         private void record(KeyChange change) {
@@ -272,16 +319,20 @@ public final class RangeIndex implements IndexMemory.User {
             }
         }
 
-        /** Installs a leaf of some part of the gap, which was scanned after the fill began. */
-        public void install(Leaf scanned) {
-            if (!tryLock()) {
+        /** Installs leaves of some part of the gap, which was scanned after the fill began. */
+        public void install(List<Leaf> scanned) {
+            if (isBulk()) {
+                lock.lock();
+            } else if (!tryLock()) {
                 return;
             }
             try {
-                Leaf leaf = closed || missedChanges ? null : catchUp(scanned);
-                if (leaf != null) {
-                    memory.register(RangeIndex.this);
-                    leaves.add(leaf);
+                for (Leaf each : scanned) {
+                    Leaf leaf = closed || missedChanges ? null : catchUp(each);
+                    if (leaf != null) {
+                        memory.register(RangeIndex.this);
+                        leaves.add(leaf);
+                    }
                 }
             } catch (OutOfMemoryError e) {
                 clear();
@@ -306,7 +357,9 @@ public final class RangeIndex implements IndexMemory.User {
         @Override
         public void close() {
             fill = null;
-            pacer.filled(start, evicted);
+            if (!isBulk()) {
+                pacer.filled(start, evicted);
+            }
         }
     }
 

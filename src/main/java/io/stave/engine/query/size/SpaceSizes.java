@@ -8,6 +8,7 @@ import io.stave.Stats;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.summary.Summary;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.Location;
@@ -18,6 +19,7 @@ import io.stave.engine.read.ReadPath;
 import io.stave.engine.spi.ExpiryCursor;
 import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -176,20 +178,10 @@ public final class SpaceSizes {
         }
         int name = from.length - 1;
         return name > 0
-                && prefixLength(from, from.length) == from.length
+                && Bounds.spaceLength(from, from.length) == from.length
                 && to.length == from.length
                 && to[name] == 1
                 && Arrays.mismatch(from, to) == name;
-    }
-
-    /** Returns the length of the key up to and including its first zero byte, or 0 if it has none. */
-    private static int prefixLength(byte[] key, int length) {
-        for (int i = 0; i < length; i++) {
-            if (key[i] == 0) {
-                return i + 1;
-            }
-        }
-        return 0;
     }
 
     private long count(Range range, Counter counter) {
@@ -246,6 +238,46 @@ public final class SpaceSizes {
         return (record.flags & Location.EXPIRY) != 0;
     }
 
+    // ---- restarts
+
+    /** Returns the counts of the spaces that have keys, and no expiring ones. */
+    public List<Summary.Count> known() {
+        List<Summary.Count> known = new ArrayList<>();
+        lock.lock();
+        try {
+            for (Counter counter : counters.values()) {
+                byte[] space = counter.keys.from();
+                if (counter.complete
+                        && counter.expiring == null
+                        && counter.permanent > 0
+                        && space.length <= Summary.MAX_KEY_LENGTH) {
+                    // The next open finds swept keys again if the clock has been set back.
+                    long since = Math.max(counter.since, clock.latestDropping());
+                    known.add(new Summary.Count(space, counter.permanent, since));
+                }
+            }
+        } finally {
+            lock.unlock();
+        }
+        return known;
+    }
+
+    /** Takes over the result of {@link #known}, for the same contents. */
+    public void restore(List<Summary.Count> counts) {
+        lock.lock();
+        try {
+            for (Summary.Count count : counts) {
+                Counter counter = new Counter(Bounds.of(count.space()), count.since());
+                counter.permanent = count.keys();
+                counter.complete = true;
+                counters.put(counter.prefix, counter);
+            }
+            spaces = counters.size();
+        } finally {
+            lock.unlock();
+        }
+    }
+
     // ---- writers
 
     /** Called under the lock after a put. {@code replaced} is the key's previous record, if any. */
@@ -284,7 +316,7 @@ public final class SpaceSizes {
         try {
             keyCopy = keyCopy.length < key.length() ? new byte[key.length()] : keyCopy;
             key.copyTo(keyCopy);
-            int length = prefixLength(keyCopy, key.length());
+            int length = Bounds.spaceLength(keyCopy, key.length());
             Counter space = length == 0 ? null : counters.get(ByteBuffer.wrap(keyCopy, 0, length));
             change(space, high, low, previous, present, expiry);
             change(counters.get(WHOLE_STORE), high, low, previous, present, expiry);

@@ -138,7 +138,8 @@ final class NodeStats {
                         a.merges().count() + b.merges().count(),
                         a.merges().running() || b.merges().running(),
                         a.merges().bytesRead() + b.merges().bytesRead(),
-                        a.merges().bytesWritten() + b.merges().bytesWritten()),
+                        a.merges().bytesWritten() + b.merges().bytesWritten(),
+                        Math.max(a.merges().slowestDeletionNanos(), b.merges().slowestDeletionNanos())),
                 new Stats.Snapshots(
                         a.snapshots().open() + b.snapshots().open(),
                         Math.max(a.snapshots().oldestNanos(), b.snapshots().oldestNanos()),

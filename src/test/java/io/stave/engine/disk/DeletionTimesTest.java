@@ -1,0 +1,56 @@
+package io.stave.engine.disk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.MergePolicy;
+import io.stave.engine.segments.LiveSegments;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class DeletionTimesTest {
+
+    private static final long MIB = 1 << 20;
+    private static final long STORE = 10_000 * MIB;
+
+    private final SegmentSizing sizing =
+            new SegmentSizing(new LiveSegments(List.of()), MergePolicy.manual(), 256 * MIB, Long.MAX_VALUE);
+
+    private boolean delete(int times, long mebibytes, long millis) {
+        boolean slow = false;
+        for (int i = 0; i < times; i++) {
+            slow = sizing.deletions().add(mebibytes * MIB, TimeUnit.MILLISECONDS.toNanos(millis));
+        }
+        return slow;
+    }
+
+    @Test
+    void fastDeletionsAndAFewOutliersChangeNothing() {
+        assertFalse(delete(5, 1024, 300));
+        assertFalse(delete(5, 16, 30));
+        assertFalse(delete(2, 256, 900));
+        assertFalse(delete(9, 1, 900));
+
+        assertTrue(sizing.deletable(STORE) > 1024 * MIB);
+        assertEquals(TimeUnit.MILLISECONDS.toNanos(900), sizing.deletions().slowestNanos());
+    }
+
+    @Test
+    void slowDeletionsShortenSegmentsUntilTheDiskIsFastAgain() {
+        assertTrue(delete(3, 256, 250));
+        assertEquals(20 * MIB, sizing.deletable(STORE));
+        assertTrue(delete(5, 20, 19), "the short segments are why these are quick");
+
+        assertFalse(delete(3, 20, 2));
+        assertTrue(sizing.deletable(STORE) > 1024 * MIB);
+    }
+
+    @Test
+    void largeStoreKeepsLongSegments() {
+        assertTrue(delete(3, 256, 5000));
+        assertEquals(16 * MIB, sizing.deletable(STORE));
+        assertEquals(256 * MIB, sizing.deletable(700 * 256 * MIB));
+    }
+}

@@ -1,0 +1,102 @@
+package io.stave.engine.query.range;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Batch;
+import io.stave.Codec;
+import io.stave.Durability;
+import io.stave.Options;
+import io.stave.Stave;
+import io.stave.TypedStave;
+import io.stave.engine.Engine;
+import io.stave.engine.common.EngineSettings;
+import io.stave.engine.common.IndexMemory;
+import io.stave.engine.common.IndexSettings;
+import io.stave.engine.io.RealDirectory;
+import io.stave.engine.support.Background;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Each seek appears to take half a millisecond. A scan's own fills cover a hundredth of the table at most. */
+class BulkFillTest {
+
+    private static final int KEYS = 60_000;
+
+    @TempDir
+    Path path;
+
+    private final Random random = new Random(1);
+    private final TreeSet<Integer> expected = new TreeSet<>();
+
+    private Stave open(long limit) throws IOException {
+        AtomicLong time = new AtomicLong();
+        IndexSettings index = new IndexSettings(new IndexMemory(limit), 8, () -> time.addAndGet(500_000));
+        Stave store = Engine.open(
+                RealDirectory.open(path),
+                Options.defaults().durability(Durability.OS),
+                EngineSettings.DEFAULT.withIndex(index));
+        Batch batch = new Batch();
+        for (int key = 0; key < 2 * KEYS; key += 2) {
+            batch.put(table(store), key, "");
+            expected.add(key);
+        }
+        store.apply(batch);
+        return store;
+    }
+
+    private static TypedStave<Integer, String> table(Stave store) {
+        return store.space("table").typed(Codec.INTEGER, Codec.STRING);
+    }
+
+    private void scan(Stave store, int times) {
+        for (int i = 0; i < times; i++) {
+            int from = random.nextInt(2 * KEYS - 100);
+            assertEquals(
+                    expected.ceiling(from),
+                    table(store).range(from, null).first().key());
+        }
+    }
+
+    @Test
+    void tableThatScansKeepMissingIsIndexedBesideWrites() throws IOException {
+        try (Stave store = open(64 << 20)) {
+            scan(store, BulkFill.MIN_MISSES - 1);
+            long ownFills = store.stats().rangeIndex().bytes();
+
+            scan(store, 3 * BulkFill.MIN_MISSES);
+            Background.await(() -> {
+                int key = random.nextInt(2 * KEYS);
+                if (expected.add(key)) {
+                    table(store).put(key, "");
+                } else {
+                    expected.remove(key);
+                    table(store).delete(key);
+                }
+                return store.stats().rangeIndex().bytes() > 50 * Math.max(ownFills, 5000);
+            });
+
+            List<Integer> found = new ArrayList<>();
+            table(store).range(null, null).keys().forEachRemaining(found::add);
+            assertEquals(List.copyOf(expected), found);
+        }
+    }
+
+    @Test
+    void passStopsBelowTheLimit() throws IOException {
+        long limit = 256 << 10;
+        try (Stave store = open(limit)) {
+            scan(store, 3 * BulkFill.MIN_MISSES);
+            Background.await(() -> store.stats().rangeIndex().bytes() > limit / 4 * 3);
+            scan(store, 100);
+            assertTrue(store.stats().rangeIndex().bytes() <= limit);
+        }
+    }
+}
