@@ -10,11 +10,14 @@ import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Snapshot;
 import io.stave.Stave;
+import io.stave.TransactionHandle;
 import io.stave.cli.inspect.StoreView;
 import io.stave.cli.terminal.ExitCode;
+import io.stave.engine.support.Background;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -100,6 +103,21 @@ class DropCommandsTest {
     }
 
     @Test
+    void hintFindSeesAFinishedDropInTheSegmentBeforeTheTombstone() {
+        Options keeping = OPTIONS.keepChanges(Duration.ofDays(1));
+        Stave first = Stave.open(store, keeping);
+        try (TransactionHandle older = first.begin();
+                first) {
+            first.space("old").drop();
+            assertTrue(older.isOpen());
+        }
+        try (Stave second = Stave.open(store, keeping)) {
+            Background.await(() -> second.stats().unfinishedDrops() == 0);
+        }
+        assertContains("dropped: version 32", run(ExitCode.FAILED, "hint", "find", "--space=old", store, "k10"));
+    }
+
+    @Test
     void reportsLeaveOutTheDroppedKeys(@TempDir Path output) throws IOException {
         dropWithoutFinishing();
 
@@ -109,6 +127,7 @@ class DropCommandsTest {
         assertContains("1 unfinished drop", run(ExitCode.OK, "info", store));
         assertContains("\"live\":63,", run(ExitCode.OK, "info", "--json", store).replaceAll("\\s", ""));
         assertContains("1 unfinished drop", run(ExitCode.OK, "manifest", store));
+        assertContains("1 unfinished drop", run(ExitCode.OK, "merge", "--dry-run", store));
         run(ExitCode.OK, "report", "--html=" + output.resolve("report.html"), store);
         assertContains("1 unfinished drop", Files.readString(output.resolve("report.html")));
         try (StoreView view = StoreView.open(store)) {

@@ -55,8 +55,22 @@ class PagesTest {
             "org.jspecify.annotations");
 
     /** HTTP headers, a gRPC method, a Spring annotation, and types that Java 17 lacks. */
-    private static final Set<String> FOREIGN =
-            Set.of("Cacheable", "ETag", "Bearer", "Allow", "Host", "Origin", "Watch", "Arena", "MemorySegment");
+    private static final Set<String> FOREIGN = Set.of(
+            "BackupEngine",
+            "ReadOptions",
+            "RocksDB",
+            "TtlDB",
+            "WriteBatch",
+            "WriteBatchWithIndex",
+            "Cacheable",
+            "ETag",
+            "Bearer",
+            "Allow",
+            "Host",
+            "Origin",
+            "Watch",
+            "Arena",
+            "MemorySegment");
 
     /** A version in a file name or a dependency declaration. */
     private static final Pattern VERSION = Pattern.compile(

@@ -45,6 +45,8 @@ public final class MergeCommand extends ReportingCommand<MergeCommand.Outcome> {
     @Option(names = "--dry-run", description = "Show what a merge would free, and change nothing.")
     private boolean dryRun;
 
+    private int unfinishedDrops;
+
     @Mixin
     private final CompressionOption compression = new CompressionOption();
 
@@ -81,6 +83,7 @@ public final class MergeCommand extends ReportingCommand<MergeCommand.Outcome> {
             }
             try (ReadOnlyStave store = openReadOnly(progress)) {
                 progress.begin("looking for expired entries");
+                unfinishedDrops = store.peekStats().unfinishedDrops();
                 return new Outcome(store.planMerge(), null);
             }
         }
@@ -94,6 +97,10 @@ public final class MergeCommand extends ReportingCommand<MergeCommand.Outcome> {
     protected void show(Outcome outcome, ReportPrinter printer) {
         if (outcome.plan() != null) {
             show(outcome.plan(), printer);
+        }
+        if (unfinishedDrops > 0) {
+            printer.line("This counts the keys of " + Units.counted(unfinishedDrops, "unfinished drop")
+                    + " as live. A merge frees them too; 'stave info' shows them as garbage.");
         }
         if (outcome.done() != null) {
             show(outcome.done(), printer);

@@ -237,13 +237,13 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
         MergePlan plan = found.merge();
         printer.heading("merge");
         if (found.drops() != null) {
-            printer.line("'stave merge' would finish the drops, and free the space of their keys. Apart from that:");
+            printer.line("'stave merge' would finish the drops, and free their keys with the other garbage");
+        } else if (plan.isEmpty()) {
+            printer.line("'stave merge' would free nothing");
+        } else {
+            printer.line("'stave merge' would free " + printer.style().bold(Units.bytes(plan.reclaimableBytes()))
+                    + ", and copy " + Units.bytes(plan.liveBytes()));
         }
-        printer.line(
-                plan.isEmpty()
-                        ? "'stave merge' would free nothing"
-                        : "'stave merge' would free " + printer.style().bold(Units.bytes(plan.reclaimableBytes()))
-                                + ", and copy " + Units.bytes(plan.liveBytes()));
         String skipped = found.skippedByMerge();
         if (skipped != null) {
             printer.line(skipped);

@@ -53,6 +53,9 @@ final class KeyFinder {
     /** Each retry means that a merge finished during the previous attempt. */
     private static final int MAX_ATTEMPTS = 20;
 
+    /** Only a scan finds a finished drop. Its record is rarely more segments before the key's tombstone. */
+    private static final int MAX_SCANS_FOR_DROP = 8;
+
     /** The order of recovery (I3): a merge's copy has the version of the original, and the higher segment id wins. */
     private static final Comparator<Match> RECORD_ORDER = Comparator.comparingLong(Match::version)
             .thenComparingLong(Match::segment)
@@ -154,7 +157,7 @@ final class KeyFinder {
             anomalies.add(unreadable);
         }
         boolean certain = unreadable == null && probes.stream().noneMatch(probe -> probe.mayHideNewerThan(winner));
-        Drop drop = newestDrop(probes, manifest, winning);
+        Drop drop = newestDrop(probes, manifest, winner);
         return new KeyFindings(
                 directory.path().toString(),
                 shownKey,
@@ -165,19 +168,22 @@ final class KeyFinder {
                 List.copyOf(anomalies));
     }
 
-    /**
-     * Returns the newest known drop of the key, if no put is newer. A finished one has left a tombstone, and is known
-     * if its record is in the same segment, or in one that has been scanned anyway.
-     */
-    private @Nullable Drop newestDrop(List<Probe> probes, Manifest manifest, @Nullable Probe winning)
+    /** Returns the newest known drop of the key, if no put is newer. */
+    private @Nullable Drop newestDrop(List<Probe> probes, Manifest manifest, @Nullable Match winner)
             throws IOException {
-        Match winner = winning == null ? null : winning.match;
-        if (winning != null && winner != null && isTombstone(winner) && winning.mayHaveUnseenDrops(manifest)) {
-            winning.scan(0, winner.offset());
+        long lastPut = probes.stream().mapToLong(probe -> probe.lastPut).max().orElse(0);
+        int scans = winner != null && isTombstone(winner) ? MAX_SCANS_FOR_DROP : 0;
+        for (int i = probes.size() - 1; i >= 0 && scans > 0 && winner != null; i--) {
+            Probe probe = probes.get(i);
+            if (probe.segment.maxSequence() > lastPut
+                    && probe.segment.minSequence() < winner.version()
+                    && probe.mayHaveUnseenDrops(manifest)) {
+                probe.scan(0, probe.segment.length());
+                scans = probe.drop == null ? scans - 1 : 0;
+            }
         }
         List<Drop> drops = new ArrayList<>(manifest.unfinishedDrops());
         probes.stream().map(probe -> probe.drop).filter(Objects::nonNull).forEach(drops::add);
-        long lastPut = probes.stream().mapToLong(probe -> probe.lastPut).max().orElse(0);
         return drops.stream()
                 .filter(drop -> drop.range().contains(key) && drop.sequence() > lastPut)
                 .max(Comparator.comparingLong(Drop::sequence))

@@ -13,6 +13,7 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -54,13 +55,16 @@ public final class StoreView implements AutoCloseable {
         try {
             return new StoreView(directory, ManifestFile.read(directory));
         } catch (NoSuchFileException e) {
+            boolean unfinished = directory.exists(StoreFiles.CHECKPOINT_UPDATE);
             directory.close();
             throw new CorruptionException(
                     ManifestFile.NAME,
                     0,
                     "a manifest, since the directory contains segments",
                     "no file",
-                    ManifestFile.advice(UserPath.asArgument(store, "STORE")));
+                    unfinished
+                            ? StoreFiles.UNFINISHED_ADVICE
+                            : ManifestFile.advice(UserPath.asArgument(store, "STORE")));
         } catch (CorruptionException e) {
             directory.close();
             throw StoreCommand.withDirectory(e, store);

@@ -167,11 +167,15 @@ final class ChangeCursor implements Changes.Cursor {
             source.sync();
             needsSync = false;
         }
+        long sealed = source.history().last();
         ChangeSource.DurableState moment = source.now();
         drops = reads.drops();
         feed.checkComplete(Math.max(position, baseline));
         StoreChanges.checkSameHistory(source, witness, epoch);
         Window found = search.find(moment, position, exact);
+        if (found.end() == End.HEAD && drops.haveExisted()) { // merges remove the record that ends a drop
+            found = new Window(found.places(), Math.max(found.last(), Math.min(sealed, moment.version())), End.HEAD);
+        }
         exact &= found.end() != End.MERGED;
         skippedAhead = false;
         dependOn(found.last());

@@ -85,9 +85,9 @@ public final class SegmentSizing {
     }
 
     /**
-     * The length limit for the outputs of a merge: at least {@link #now}, which is what merges are planned with. A
-     * longer input is split only if it exceeds the maximum, and into no less than 4 MiB, because each output repeats
-     * the header and up to 128 KiB of dictionary records.
+     * The length limit for the outputs of a merge: at least {@link #now}, which is what merges are planned with, unless
+     * deletions are slow. A longer input is split only if it exceeds the maximum, and into no less than 4 MiB, because
+     * each output repeats the header and up to 128 KiB of dictionary records.
      */
     public long ofMerge(List<Segment> inputs) {
         long longest = inputs.stream().mapToLong(Segment::length).reduce(now(), Math::max);

@@ -45,7 +45,8 @@ import java.util.function.Predicate;
  * a silent drop saves for the segments that merges are about to remove anyway.
  *
  * <p>Nothing here changes what a reader sees, and no progress is stored: an open starts again, and skips the keys that
- * have tombstones. A drop is <em>postponed</em> while an older snapshot is open, whose undo log would need every key.
+ * have tombstones. A drop is <em>postponed</em> while an older snapshot is open, whose undo log would need every key,
+ * or an older handle, whose commit checks for it.
  */
 public final class Purger implements DropAdmission, UnfinishedDrops {
 
@@ -206,8 +207,11 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
                 || (crowded && steps(drop -> true, false));
     }
 
+    /** Followers wait for the tombstones, so those go ahead while snapshots can spare the memory. */
     private boolean isPostponed(Drop drop) {
-        return queries.snapshots().oldestSequence() < drop.sequence();
+        return queries.snapshots().oldestSequence() < drop.sequence()
+                && (drop.silent()
+                        || !queries.snapshots().canSpare(2 * store.settings().dropStepKeys()));
     }
 
     /** Takes one step for each selected drop. Returns whether any got further. */

@@ -109,6 +109,12 @@ public final class Drops {
         return list.isEmpty();
     }
 
+    /** Whether the store has ever dropped a range. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
+    public boolean haveExisted() {
+        return this != NONE;
+    }
+
     /** Oldest first. Must not be modified. */
     public List<Drop> list() {
         return list;

@@ -6,6 +6,7 @@ import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
+import java.util.List;
 import java.util.regex.Pattern;
 
 /** Classifies the file names in a store directory, to decide which unlisted files may be deleted. */
@@ -29,6 +30,10 @@ public final class StoreFiles {
     /** The subdirectory in which a repair keeps the files that it replaces. */
     public static final String QUARANTINE = "quarantine";
 
+    /** For a directory with that marker and no MANIFEST. */
+    public static final String UNFINISHED_ADVICE = "This is a checkpoint that was interrupted, so it lacks data and a"
+            + " repair cannot complete it. Take the checkpoint again, or use an earlier one.";
+
     private static final Pattern HINT = Pattern.compile("[0-9a-f]{16}\\.hint");
     private static final Pattern TEMPORARY =
             Pattern.compile("([0-9a-f]{16}\\.(seg|hint|blob)|keydir-[0-9a-f]{2}\\.table|memory-.*)\\.tmp");
@@ -42,14 +47,15 @@ public final class StoreFiles {
      * @throws CorruptionException if there are data files
      */
     public static void checkNoDataFiles(StoreDirectory directory) throws IOException {
-        for (String name : directory.list()) {
+        List<String> names = directory.list();
+        for (String name : names) {
             if (isData(name) || BlobNames.parseBlob(name).isPresent()) {
                 throw new CorruptionException(
                         ManifestFile.NAME,
                         0,
                         "a manifest, because the directory holds " + name,
                         "no file",
-                        ManifestFile.ADVICE);
+                        names.contains(CHECKPOINT_UPDATE) ? UNFINISHED_ADVICE : ManifestFile.ADVICE);
             }
         }
     }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.CorruptionException;
 import io.stave.Stave;
 import io.stave.StoreFailedException;
 import io.stave.engine.StoreInternals;
@@ -37,6 +38,15 @@ class CheckpointLeftoversTest extends CheckpointStores {
     }
 
     /** The new segments have higher ids than any that the earlier checkpoint knows. */
+    @Test
+    void openOfAnInterruptedCheckpointAdvisesNoRepair() throws IOException {
+        write(0, 8);
+        SimulatedDirectory crashed = before(FileOp.RENAME, ManifestFile.TEMPORARY_NAME, store, target);
+        String message =
+                assertThrows(CorruptionException.class, () -> open(crashed)).getMessage();
+        assertTrue(message.contains("Take the checkpoint again") && !message.contains("stave repair"), message);
+    }
+
     @Test
     void previousCheckpointStaysReadableAfterCrashedCheckpoint() throws IOException {
         write(0, 8);

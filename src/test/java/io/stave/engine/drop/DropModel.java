@@ -327,6 +327,7 @@ final class DropModel {
         for (Follower follower : followers) {
             follower.follow(Integer.MAX_VALUE);
             assertEquals(visible(now()), visible(follower.replica));
+            assertEquals(now(), at(follower.version));
             follower.pause();
         }
         reader.close();

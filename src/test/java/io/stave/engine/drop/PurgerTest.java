@@ -112,6 +112,32 @@ class PurgerTest extends DropStores {
     }
 
     @Test
+    void followerDoesNotWaitForASnapshotThatCanSpareTheMemory() {
+        try (Stave store = open(disk, KEEPING)) {
+            fill(store, "a", 30, 1);
+            try (Snapshot before = store.snapshot()) {
+                store.dropPrefix(bytes("a"));
+                purge(store);
+                assertEquals(0, store.stats().unfinishedDrops());
+                assertEquals(30, keys(before).size());
+            }
+        }
+    }
+
+    @Test
+    void followerReachesTheLastVersionAfterAMergeHasRemovedTheDrop() {
+        try (Stave store = open(disk, KEEPING)) {
+            fill(store, "a", 30, 1);
+            store.dropPrefix(bytes("a"));
+            store.merge();
+            try (Changes.Cursor follower = store.changes(new byte[0]).after(30)) {
+                while (follower.next(Duration.ZERO) != null) {}
+                assertEquals(store.stats().lastVersion(), follower.version());
+            }
+        }
+    }
+
+    @Test
     void followerFromBeforeASilentDropIsToldAtOnceAndAfterARestart() {
         try (Stave store = open(disk, OPTIONS.keepChanges(Duration.ZERO))) {
             fill(store, "a", 30, 1);
@@ -129,21 +155,21 @@ class PurgerTest extends DropStores {
     }
 
     @Test
-    void snapshotsBeforeAndAfterADropNeedNoMemoryForItsKeys() {
-        try (Stave store = open(disk, KEEPING.segmentLength(1 << 20))) {
+    void snapshotsBeforeAndAfterADropDoNotOverflow() {
+        try (Stave store = open(disk, KEEPING.segmentLength(1 << 20).snapshotBytes(64 << 10))) {
             fill(store, "a", 2000, 1);
             Snapshot before = store.snapshot();
             store.dropPrefix(bytes("a"));
             try (Snapshot after = store.snapshot()) {
-                long empty = store.stats().snapshots().undoBytes();
                 purge(store);
+                long spared = store.stats().snapshots().undoBytes();
                 assertEquals(1, store.stats().unfinishedDrops());
                 assertEquals(2000, keys(before).size());
 
                 before.close();
                 purge(store);
                 assertEquals(0, store.stats().unfinishedDrops());
-                assertTrue(store.stats().snapshots().undoBytes() <= empty);
+                assertTrue(store.stats().snapshots().undoBytes() <= spared);
                 assertEquals(List.of(), keys(after));
             }
         }

@@ -46,6 +46,7 @@ public final class Snapshots {
     private final PinnedFiles files;
     private final StoreLog logger;
     private final UndoLog undo;
+    private final long spareBytes;
     private final UndoRecorder recorder;
     private final OpenTraces traces = new OpenTraces();
 
@@ -83,6 +84,7 @@ public final class Snapshots {
         this.files = files;
         this.logger = new StoreLog(store.directory().path());
         this.undo = new UndoLog(lock, memory, limit);
+        this.spareBytes = limit / 8;
         this.recorder = new UndoRecorder(undo, store, reads);
         this.cleaner = engine.worker("stave-undo", this::purge);
     }
@@ -294,6 +296,11 @@ public final class Snapshots {
     /** The sequence of the oldest open snapshot, or {@link Long#MAX_VALUE}. */
     public long oldestSequence() {
         return oldestSequence;
+    }
+
+    /** Whether this many more keys can change while all snapshots stay far from their limit, and no handle is open. */
+    public boolean canSpare(int keys) {
+        return transactionCount == 0 && undo.bytes() + (long) keys * FingerprintTable.MAX_ENTRY_BYTES <= spareBytes;
     }
 
     public boolean anyOpen() {
