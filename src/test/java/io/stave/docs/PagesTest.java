@@ -54,7 +54,7 @@ class PagesTest {
             "java.util.zip",
             "org.jspecify.annotations");
 
-    /** HTTP headers, a gRPC method, a Spring annotation, and types that Java 17 lacks. */
+    /** Types of RocksDB, Kafka, Spring and newer JDKs, HTTP headers, and a gRPC method. */
     private static final Set<String> FOREIGN = Set.of(
             "BackupEngine",
             "ReadOptions",
@@ -62,6 +62,8 @@ class PagesTest {
             "TtlDB",
             "WriteBatch",
             "WriteBatchWithIndex",
+            "DslStoreFormat",
+            "RangeQuery",
             "Cacheable",
             "ETag",
             "Bearer",
