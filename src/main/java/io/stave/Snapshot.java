@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Contents.</b> A snapshot contains exactly the writes that were visible when it was opened: all versions up to
  * {@link #version()}, whole batches only, and no values that had expired by {@link #time()}. Later writes, deletes,
- * expirations and merges do not affect it. The cursors of {@code keys} and {@code entries} iterate in disk order,
- * which is repeatable. Those of {@code range} and {@code prefix} iterate in key order.
+ * expirations and merges do not affect it. The cursors of {@code keys} and {@code entries} iterate in disk order, which
+ * is repeatable. Those of {@code range} and {@code prefix} iterate in key order.
  *
  * <p><b>Cost.</b> Opening and closing take microseconds, and wait for no fsync. An open snapshot uses memory, up to
  * {@link Options#snapshotBytes()}, for every key that is subsequently overwritten, deleted or expired: 35 bytes per
