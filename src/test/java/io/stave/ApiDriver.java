@@ -228,6 +228,7 @@ final class ApiDriver {
                 entry(Supplier.class, () -> (Supplier<?>) () -> park(CompletableFuture.completedFuture("text"))),
                 entry(WriteOptions.class, WriteOptions::defaults),
                 entry(Isolation.class, () -> Isolation.SERIALIZABLE),
+                entry(CheckpointOptions.class, CheckpointOptions::defaults),
                 entry(Batch.class, () -> new Batch().put(KEY, KEY)),
                 entry(Codec.class, () -> codec),
                 entry(ReadView.class, () -> view),
