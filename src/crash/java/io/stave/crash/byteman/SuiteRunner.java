@@ -20,6 +20,7 @@ import io.stave.crashtest.runner.Scratch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -233,6 +234,7 @@ final class SuiteRunner extends Runner {
             }
             child.kill();
         }
+        padOldestSegment();
         // The next child may write before a rule kills it, so the history must cover both. Checking a copy settles the
         // writes that were in flight at this crash and leaves the store itself unrecovered.
         history.absorb(settings.journals(), History.NO_CUT);
@@ -240,6 +242,17 @@ final class SuiteRunner extends Runner {
         Files.write(settings.store().resolve("00000000000fffff.seg"), new byte[100]);
         Files.write(settings.store().resolve("00000000000fffff.hint"), new byte[100]);
         settings = settings.epoch(2, scratch.directory("journals-2"));
+    }
+
+    /** Recovery leaves a few preallocated zeros in place, so this adds enough to have them truncated. */
+    private void padOldestSegment() throws IOException {
+        try (Stream<Path> files = Files.list(settings.store())) {
+            Path oldest = files.filter(file -> file.toString().endsWith(".seg"))
+                    .sorted()
+                    .findFirst()
+                    .orElseThrow();
+            Files.write(oldest, new byte[Math.toIntExact(Files.size(oldest))], StandardOpenOption.APPEND);
+        }
     }
 
     private void awaitFiles(Jvm child, int count, String suffix, long minLength)
