@@ -26,6 +26,9 @@ class StackOverflowTest {
 
     private static final byte[] KEY = {1};
 
+    /** Each overflow walks the whole stack. For 256 KiB or more, glibc may reuse a stack of 1 MiB. */
+    private static final int STACK_BYTES = 192 << 10;
+
     @TempDir
     Path path;
 
@@ -58,7 +61,7 @@ class StackOverflowTest {
         store.put(new byte[] {3}, KEY);
         call.accept(store); // a class whose initializer overflows can never be used
         for (int round = 0; round < 3; round++) {
-            Background.start(() -> onStack(256 << 10, () -> descend(() -> call.accept(store))))
+            Background.start(() -> onStack(STACK_BYTES, () -> descend(() -> call.accept(store))))
                     .join();
             Background.start(() -> call.accept(store)).join();
         }
