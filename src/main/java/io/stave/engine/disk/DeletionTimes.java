@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.lock.Mutex;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * How long the last deletions of segments took. A file system that discards blocks as it frees them may block all reads
@@ -20,9 +21,13 @@ public final class DeletionTimes {
     /** Freeing the cached pages of a file takes up to half as long, and blocks no read. */
     private static final double SLOW_NANOS_PER_BYTE = 0.5e6 / (1 << 20);
 
-    /** Segments are shortened once their deletions take this long, so that they take a third of it. */
+    /** Segments are shortened if deleting one of the usual length would take this long, so that it takes a third. */
     private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(60);
 
+    /** A quicker deletion may be mostly fixed cost. Those of shortened segments count, so a reopen keeps them short. */
+    private static final long MIN_NANOS = STALL_NANOS / 6;
+
+    private final LongSupplier usualLength;
     private final Mutex lock = new Mutex();
 
     @GuardedBy("lock")
@@ -36,6 +41,11 @@ public final class DeletionTimes {
 
     private volatile long slowestNanos;
     private volatile long maxLength = Long.MAX_VALUE;
+
+    /** {@code usualLength} returns the length that segments have where deletions are fast. */
+    DeletionTimes(LongSupplier usualLength) {
+        this.usualLength = usualLength;
+    }
 
     /** Records the deletion of a file, and returns whether deletions are slow. */
     public boolean add(long bytes, long tookNanos) {
@@ -61,7 +71,7 @@ public final class DeletionTimes {
         Arrays.sort(rates);
         slowestNanos = times[SAMPLES - 1];
         double rate = rates[SAMPLES / 2];
-        boolean stalls = maxLength != Long.MAX_VALUE || times[SAMPLES / 2] >= STALL_NANOS;
+        boolean stalls = times[SAMPLES / 2] >= MIN_NANOS && rate * usualLength.getAsLong() >= STALL_NANOS;
         maxLength = stalls && rate >= SLOW_NANOS_PER_BYTE
                 ? Math.max(2 * MIN_BYTES, (long) (STALL_NANOS / (3 * rate)))
                 : Long.MAX_VALUE;
