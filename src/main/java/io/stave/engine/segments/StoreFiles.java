@@ -42,20 +42,22 @@ public final class StoreFiles {
 
     /**
      * Checks that a directory without a MANIFEST holds no data files. If it does, a store has lost its MANIFEST, and
-     * creating a new one would hide the data.
+     * creating a new one would hide the data. Nor may an interrupted checkpoint pass for an empty store.
      *
-     * @throws CorruptionException if there are data files
+     * @throws CorruptionException if there are data files, or the marker of a checkpoint
      */
     public static void checkNoDataFiles(StoreDirectory directory) throws IOException {
         List<String> names = directory.list();
         for (String name : names) {
-            if (isData(name) || BlobNames.parseBlob(name).isPresent()) {
+            if (isData(name) || BlobNames.parseBlob(name).isPresent() || name.equals(CHECKPOINT)) {
                 throw new CorruptionException(
                         ManifestFile.NAME,
                         0,
                         "a manifest, because the directory holds " + name,
                         "no file",
-                        names.contains(CHECKPOINT_UPDATE) ? UNFINISHED_ADVICE : ManifestFile.ADVICE);
+                        names.contains(CHECKPOINT_UPDATE) || name.equals(CHECKPOINT)
+                                ? UNFINISHED_ADVICE
+                                : ManifestFile.ADVICE);
             }
         }
     }

@@ -25,6 +25,7 @@ import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.image.TableFile;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.RealDirectory;
+import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
@@ -325,6 +326,18 @@ class FastCheckpointTest {
         }
         assertFalse(Files.exists(path.resolve(ManifestFile.NAME)));
         assertThrows(StoreClosedException.class, () -> store.checkpointAsync(newPath(), FAST));
+    }
+
+    @Test
+    void checkpointKilledBeforeItsFirstSegmentIsNoEmptyStore() throws IOException {
+        Path path = Files.createDirectories(newPath());
+        Files.createFile(path.resolve(StoreFiles.CHECKPOINT));
+
+        CorruptionException refused = assertThrows(CorruptionException.class, () -> Stave.open(path));
+
+        assertTrue(String.valueOf(refused.getMessage()).contains("Take the checkpoint again"), refused.getMessage());
+        store.checkpoint(path, FAST);
+        assertEquals(content(store), contentOf(path));
     }
 
     private static Throwable failure(CompletableFuture<?> future) {

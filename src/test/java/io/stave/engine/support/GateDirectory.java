@@ -69,6 +69,7 @@ public final class GateDirectory implements StoreDirectory {
 
     private final StoreDirectory directory;
     private final List<Rule> rules = new CopyOnWriteArrayList<>();
+    private final List<Gate> gates = new CopyOnWriteArrayList<>();
     private final Map<FileOp, Map<String, AtomicInteger>> counts = new ConcurrentHashMap<>();
     private final AtomicInteger mappings = new AtomicInteger();
     private final AtomicInteger overwrites = new AtomicInteger();
@@ -99,6 +100,7 @@ public final class GateDirectory implements StoreDirectory {
     /** Blocks every operation of this kind on matching names. */
     public Gate hold(FileOp held, Predicate<String> names) {
         Gate gate = new Gate();
+        gates.add(gate);
         gate.rule = rule((act, name, position, length) -> {
             if (act == held && names.test(name)) {
                 gate.pass();
@@ -309,6 +311,7 @@ public final class GateDirectory implements StoreDirectory {
 
     @Override
     public void close() throws IOException {
+        gates.forEach(this::open); // or a failed test would hang
         directory.close();
     }
 
