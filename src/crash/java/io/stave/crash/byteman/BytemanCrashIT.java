@@ -1,6 +1,7 @@
 package io.stave.crash.byteman;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.stave.crashtest.runner.Outcome;
@@ -11,9 +12,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
@@ -33,25 +39,32 @@ class BytemanCrashIT {
     private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
     private final long start = System.nanoTime();
 
+    /** An experiment keeps about one processor busy, and spends some of its time waiting. */
+    private final ExecutorService children = Executors.newFixedThreadPool(2);
+
     @TestFactory
-    Stream<DynamicTest> noInjectedFaultLosesAnAcknowledgedWrite() throws Exception {
+    List<DynamicTest> noInjectedFaultLosesAnAcknowledgedWrite() throws Exception {
         Files.deleteIfExists(REPORT);
         Plan plan = new Plan(Rules.library(), System.getProperty("byteman", Boolean.getBoolean("long") ? "" : null));
         System.out.println("Byteman suite: running " + plan.scope());
         Map<Rule, String> typeErrors = Rules.typeErrors(plan.rules());
         Report report = plan.report(seed);
-        return Stream.concat(
-                plan.experiments().stream()
-                        .map(each -> DynamicTest.dynamicTest(each.name(), () -> run(plan, each, typeErrors, report))),
-                Stream.of(DynamicTest.dynamicTest("ran " + plan.scope(), () -> finish(report))));
+        List<DynamicTest> tests = new ArrayList<>();
+        for (Experiment each : plan.experiments()) {
+            Future<Outcome> outcome = children.submit(() -> run(each, typeErrors));
+            tests.add(DynamicTest.dynamicTest(each.name(), () -> check(plan, each, outcome.get(), report)));
+        }
+        tests.add(DynamicTest.dynamicTest("ran " + plan.scope(), () -> finish(report)));
+        return tests;
     }
 
-    private void run(Plan plan, Experiment experiment, Map<Rule, String> typeErrors, Report report) throws Exception {
-        List<String> errors = experiment.fault().rules().stream()
-                .filter(typeErrors::containsKey)
-                .map(typeErrors::get)
-                .toList();
-        Outcome outcome = errors.isEmpty() ? inject(experiment) : Outcome.notRun(experiment.fault(), errors);
+    @AfterEach
+    void stopChildren() throws InterruptedException {
+        children.shutdownNow();
+        assertTrue(children.awaitTermination(5, TimeUnit.MINUTES));
+    }
+
+    private static void check(Plan plan, Experiment experiment, Outcome outcome, Report report) {
         report.add(outcome);
         System.out.printf(
                 "[%d/%d] %s: %s%n",
@@ -65,7 +78,14 @@ class BytemanCrashIT {
     }
 
     /** Keeps the files of a failed experiment as evidence. */
-    private Outcome inject(Experiment experiment) throws Exception {
+    private Outcome run(Experiment experiment, Map<Rule, String> typeErrors) throws Exception {
+        List<String> errors = experiment.fault().rules().stream()
+                .filter(typeErrors::containsKey)
+                .map(typeErrors::get)
+                .toList();
+        if (!errors.isEmpty()) {
+            return Outcome.notRun(experiment.fault(), errors);
+        }
         Scratch scratch = Scratch.create("byteman");
         Outcome outcome = SuiteRunner.run(experiment, scratch, seed);
         if (outcome.passed()) {
