@@ -188,9 +188,10 @@ class ShortLivedProcessesTest {
     }
 
     @Test
-    void processThatFinishesItsMergesLeavesNothingToCatchUp() {
-        run(OPTIONS, 6, VALUE_LENGTH);
-        assertTrue(hasBacklog());
+    void processThatFinishesItsMergesLeavesNothingToCatchUp() throws IOException {
+        // Even stalled merges may remove segments that have nothing to copy.
+        run(OPTIONS.mergePolicy(MergePolicy.manual()), 6, VALUE_LENGTH);
+        Files.write(path.resolve(CatchUp.NAME), new byte[0]);
 
         try (Stave store = Stave.open(path)) {
             Background.await(() -> !hasBacklog());
