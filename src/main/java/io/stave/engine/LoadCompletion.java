@@ -1,11 +1,9 @@
 package io.stave.engine;
 
 import io.stave.CorruptionException;
-import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.recovery.Recovery;
-import io.stave.engine.segments.SegmentHint;
 import java.io.IOException;
 import java.util.List;
 
@@ -46,18 +44,10 @@ final class LoadCompletion implements KeydirLoad.Observer {
             store.writes.queue.force();
             orphanedBlobs.forEach(id -> store.storage.pinnedFiles.deleteBlob(0, () -> store.writes.blobs.delete(id)));
         }
-        store.storage.load.forEachUnread(this::verifyHint);
-    }
-
-    /** Ordered reads and merges need the hints that the load has skipped. */
-    private void verifyHint(ListedSegment segment) {
-        if (store.closed || store.errorHandler.failed()) {
-            return;
-        }
-        try {
-            SegmentHint.verify(store.directory, segment, recovered.hash());
-        } catch (BadHintException e) {
-            store.writes.sealer.cleanUpAfterOpen(List.of(), List.of(segment));
+        for (ListedSegment segment : store.storage.load.unread()) {
+            if (!store.closed && !store.errorHandler.failed()) {
+                store.hintCheck.add(segment);
+            }
         }
     }
 

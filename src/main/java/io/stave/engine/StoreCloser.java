@@ -105,6 +105,7 @@ public final class StoreCloser {
     private void stopWriters(boolean saveImage) {
         components.writes.sealer.stopRebuildingHints(); // first, because other components wait for the sealer
         components.storage.load.cancel();
+        components.hintCheck.close();
         components.writes.blobs.close();
         components.maintenance.checkpoints.close();
         components.purger.close();

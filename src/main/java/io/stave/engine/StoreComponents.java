@@ -41,6 +41,7 @@ public final class StoreComponents {
     public final Maintenance maintenance;
     final Queries queries;
     final Purger purger;
+    final HintCheck hintCheck;
     final StoreChanges.Store changes;
 
     final StoreDirectory directory;
@@ -84,6 +85,7 @@ public final class StoreComponents {
         this.purger =
                 new Purger(storage.engine, queries, writes.queue, writes.keydirUpdater, storage.load, this::wakeMerges);
         this.maintenance = new Maintenance(storage, writes, options, reclaimer, purger);
+        this.hintCheck = new HintCheck(storage.engine, recovered.hash(), writes.sealer);
         this.changes = changeFeeds(storage.publication::published);
 
         this.report = new StatsReport(storage.counters, storage.load::report, storage.space.links()::bytes);

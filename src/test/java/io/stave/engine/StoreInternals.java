@@ -82,6 +82,11 @@ public final class StoreInternals {
         }
     }
 
+    /** Makes the check of skipped hints look at the store's clock. */
+    static void wakeHintCheck(Stave store) {
+        components(store).hintCheck.worker.wake();
+    }
+
     public static KeydirLoad keydirLoad(Stave store) {
         return components(store).storage.load;
     }

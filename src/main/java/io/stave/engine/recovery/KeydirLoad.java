@@ -58,10 +58,12 @@ public final class KeydirLoad {
     private static final long MAX_EXPECTED_KEYS = 1 << 20;
 
     /**
-     * On a few processors, a long copy would starve the JIT compiler, which gains more in the first seconds: lookups in
-     * a cached image are almost as fast as in memory, but interpreted ones are not.
+     * On a few processors, the copy would starve the first calls and the JIT compiler, which gain more: lookups in a
+     * cached image are almost as fast as in memory, but interpreted ones are not. A long copy waits longer.
      */
-    private static final long WARM_UP_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long WARM_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private static final long LONG_WARM_UP_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final int FEW_PROCESSORS = 3;
     private static final long LONG_COPY_KEYS = 4_000_000;
@@ -237,15 +239,9 @@ public final class KeydirLoad {
         return loader.takeWithoutHint();
     }
 
-    /** Visits the segments whose hint file the load did not need, using a fifth of the thread's time. */
-    public void forEachUnread(Consumer<ListedSegment> visitor) {
-        for (ListedSegment segment : sealed) {
-            if (!loader.hasRead(segment)) {
-                long started = System.nanoTime();
-                visitor.accept(segment);
-                background.pause(4 * (System.nanoTime() - started));
-            }
-        }
+    /** Returns the segments whose hint file the load did not need. */
+    public List<ListedSegment> unread() {
+        return sealed.stream().filter(segment -> !loader.hasRead(segment)).toList();
     }
 
     /** Callbacks of a deferred load, invoked on the loading thread. */
@@ -269,8 +265,8 @@ public final class KeydirLoad {
         }
         background.start(
                 () -> {
-                    if (!imageIsCold && settings.threads() <= FEW_PROCESSORS && keydir().count() >= LONG_COPY_KEYS) {
-                        background.pause(WARM_UP_NANOS);
+                    if (!imageIsCold && settings.threads() <= FEW_PROCESSORS && !settings.engine.inline()) {
+                        background.pause(keydir().count() < LONG_COPY_KEYS ? WARM_UP_NANOS : LONG_WARM_UP_NANOS);
                     }
                     finishStripes(CompactKeydir.stripes());
                     finish();

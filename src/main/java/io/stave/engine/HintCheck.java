@@ -1,0 +1,83 @@
+package io.stave.engine;
+
+import io.stave.engine.common.Worker;
+import io.stave.engine.format.hint.BadHintException;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.keydir.KeyHash;
+import io.stave.engine.log.EngineContext;
+import io.stave.engine.log.Sealer;
+import io.stave.engine.segments.SegmentHint;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Verifies the hint files that an open did not read because the keydir image covers them, and has bad ones rebuilt.
+ * Until then, scans and merges that meet a bad one read its segment instead. Thread-safe.
+ */
+final class HintCheck implements AutoCloseable {
+
+    /** Leaves the disk and the processors to an application that has just started. */
+    private static final long DELAY_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** The pause after a hint, as a multiple of the time that it took. */
+    private static final int PAUSE_FACTOR = 4;
+
+    private final EngineContext store;
+    private final KeyHash hash;
+    private final Sealer sealer;
+    final Worker worker;
+    private final Queue<ListedSegment> unverified = new ConcurrentLinkedQueue<>();
+    private final long due;
+
+    HintCheck(EngineContext store, KeyHash hash, Sealer sealer) {
+        this.store = store;
+        this.hash = hash;
+        this.sealer = sealer;
+        this.due = now() + (store.settings().inline() ? 0 : DELAY_NANOS);
+        this.worker = store.worker("stave-keydir", this::verifyNext);
+    }
+
+    /** Checks at once that a segment's hint exists and belongs to it, and later reads all of it. */
+    void add(ListedSegment segment) {
+        try {
+            SegmentHint.open(store.directory(), segment).close();
+            unverified.add(segment);
+            worker.wake();
+        } catch (BadHintException e) {
+            rebuild(segment);
+        }
+    }
+
+    private long verifyNext() {
+        long started = now();
+        if (started - due < 0) {
+            return due - started;
+        }
+        ListedSegment segment = unverified.poll();
+        if (segment == null || store.errorHandler().failed()) {
+            return Worker.UNTIL_WOKEN;
+        }
+        try {
+            SegmentHint.verify(store.directory(), segment, hash);
+        } catch (BadHintException e) {
+            rebuild(segment);
+        }
+        return PAUSE_FACTOR * (now() - started);
+    }
+
+    /** The sealer ignores a segment that a merge has replaced meanwhile. */
+    private void rebuild(ListedSegment segment) {
+        sealer.cleanUpAfterOpen(List.of(), List.of(segment));
+    }
+
+    private long now() {
+        return store.settings().clock().nanos();
+    }
+
+    @Override
+    public void close() {
+        worker.close();
+    }
+}
