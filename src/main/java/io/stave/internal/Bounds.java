@@ -69,7 +69,7 @@ public record Bounds(byte[] from, byte @Nullable [] to, boolean descending) {
     public static int compare(byte @Nullable [] one, byte @Nullable [] other) {
         return one == null || other == null
                 ? Boolean.compare(one == null, other == null)
-                : Arrays.compareUnsigned(one, other);
+                : NoInline.compareUnsigned(one, other);
     }
 
     /** The smallest key that is larger than {@code key}. */
@@ -142,9 +142,9 @@ public record Bounds(byte[] from, byte @Nullable [] to, boolean descending) {
     /** The remaining keys after {@code key}, in scan order. */
     public Bounds after(byte[] key) {
         if (descending) {
-            return to != null && Arrays.compareUnsigned(to, key) <= 0 ? this : new Bounds(from, key.clone(), true);
+            return to != null && compare(to, key) <= 0 ? this : new Bounds(from, key.clone(), true);
         }
         byte[] next = successor(key);
-        return Arrays.compareUnsigned(from, next) >= 0 ? this : new Bounds(next, to, false);
+        return compare(from, next) >= 0 ? this : new Bounds(next, to, false);
     }
 }

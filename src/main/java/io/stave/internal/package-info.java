@@ -1,4 +1,4 @@
-/** Value types that the API and the engine share. Not exported, and independent of both. */
+/** Value types and helpers that the API and the engine share. Not exported, and independent of both. */
 @NullMarked
 package io.stave.internal;
 

@@ -21,7 +21,7 @@ final class Footprint {
 
     static final Footprint NONE = new Footprint(List.of(), List.of());
 
-    private static final Comparator<Bounds> BY_START = (one, other) -> Arrays.compareUnsigned(one.from(), other.from());
+    private static final Comparator<Bounds> BY_START = (one, other) -> Bounds.compare(one.from(), other.from());
 
     private final List<Bounds> read;
     private final List<Bounds> written;

@@ -1,7 +1,6 @@
 package io.stave.engine.transaction;
 
 import io.stave.internal.Bounds;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -12,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class Intervals {
 
     /** By lower bound. */
-    private final NavigableMap<byte[], Bounds> ranges = new TreeMap<>(Arrays::compareUnsigned);
+    private final NavigableMap<byte[], Bounds> ranges = new TreeMap<>(Bounds::compare);
 
     /** Adds a range that is not empty. */
     void add(Bounds range) {

@@ -8,6 +8,7 @@ import io.stave.engine.write.PendingKeys;
 import io.stave.engine.write.RangeWatch;
 import io.stave.engine.write.ReadSet;
 import io.stave.internal.Bounds;
+import io.stave.internal.NoInline;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +43,7 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
     @Override
     public boolean hasNext() {
         ensureUsable();
-        Merge layers = merge == null ? start() : merge;
+        Merge layers = merge == null ? NoInline.get(this::start) : merge;
         while (found == null && !layers.exhausted) {
             found = layers.step();
         }
@@ -51,7 +52,8 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
 
     @Override
     public T next() {
-        T next = hasNext() ? found : null;
+        ensureUsable();
+        T next = found != null || hasNext() ? found : null; // see RangeCursor.next
         if (next == null) {
             throw new NoSuchElementException("there are no more keys in this range");
         }

@@ -3,7 +3,6 @@ package io.stave.engine.transaction;
 import io.stave.engine.format.segment.Drop;
 import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -94,7 +93,7 @@ final class WriteBuffer {
     }
 
     private NavigableSet<byte[]> sortPuts() {
-        NavigableSet<byte[]> sorted = new TreeSet<>(Arrays::compareUnsigned);
+        NavigableSet<byte[]> sorted = new TreeSet<>(Bounds::compare);
         writes.forEach((key, write) -> {
             if (write.value() != null) {
                 sorted.add(key.array());

@@ -1,7 +1,6 @@
 package io.stave.engine.write;
 
 import io.stave.internal.Bounds;
-import java.util.Arrays;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -132,7 +131,7 @@ public final class IntervalTree {
 
     /** Ties go by the low bits of the priorities. Going by the priorities themselves would degenerate into a list. */
     private static boolean isBefore(Node one, Node other) {
-        int order = Arrays.compareUnsigned(one.interval.from(), other.interval.from());
+        int order = Bounds.compare(one.interval.from(), other.interval.from());
         return order != 0 ? order < 0 : Long.reverse(one.priority) < Long.reverse(other.priority);
     }
 

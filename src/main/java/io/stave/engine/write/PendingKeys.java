@@ -17,7 +17,7 @@ public final class PendingKeys {
 
     static final PendingKeys NONE = new PendingKeys(new KeyChange[0], 0, 0, 0);
 
-    private static final Comparator<KeyChange> BY_KEY = (one, other) -> Arrays.compareUnsigned(one.key(), other.key());
+    private static final Comparator<KeyChange> BY_KEY = (one, other) -> Bounds.compare(one.key(), other.key());
 
     private final KeyChange[] sorted;
     private final int count;
@@ -100,7 +100,7 @@ public final class PendingKeys {
         int high = count;
         while (low < high) {
             int middle = (low + high) >>> 1;
-            if (Arrays.compareUnsigned(sorted[middle].key(), key) < 0) {
+            if (Bounds.compare(sorted[middle].key(), key) < 0) {
                 low = middle + 1;
             } else {
                 high = middle;

@@ -1,6 +1,7 @@
 package io.stave.engine.format.hint;
 
 import io.stave.engine.io.ColdReader;
+import io.stave.internal.NoInline;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -178,6 +179,10 @@ public final class HintIterator {
         // Read before the outline, so that the two cache misses overlap.
         blockStart = (int) hint.index().offset(fence);
         blockEnd = (int) hint.index().offset(fence + 1);
+        NoInline.run(HintIterator::readOutline, this);
+    }
+
+    private void readOutline() throws BadHintException {
         hint.outline(run, fence, outline, cold);
     }
 
@@ -187,7 +192,7 @@ public final class HintIterator {
                 outline.isLast(slice) ? blockEnd - blockStart - HintFormat.CHECKSUM_LENGTH : outline.offset(slice + 1);
         sliceLength = end - outline.offset(slice);
         at = 0;
-        ByteBuffer unused = read();
+        NoInline.run(HintIterator::read, this);
     }
 
     private ByteBuffer read() throws BadHintException {

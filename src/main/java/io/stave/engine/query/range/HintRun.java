@@ -1,6 +1,5 @@
 package io.stave.engine.query.range;
 
-import io.stave.engine.format.hint.AbbreviatedKeys;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintCursor;
 import io.stave.engine.format.hint.HintIterator;
@@ -72,7 +71,6 @@ final class HintRun extends KeyRun {
         held = entries.holdsSlice() ? entry.buffer().array() : null;
         keyAt = entry.keyPosition();
         keyLength = entry.keyLength();
-        keyHead = AbbreviatedKeys.word(entry.buffer().array(), keyAt, keyLength);
         offset = (int) entry.offset();
         length = entry.length();
         sequence = entry.sequence();

@@ -6,6 +6,7 @@ import io.stave.engine.query.rangeindex.LeafLocations;
 import io.stave.engine.query.rangeindex.RangeIndex;
 import io.stave.engine.read.ReadAhead;
 import io.stave.internal.Bounds;
+import io.stave.internal.NoInline;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,8 +75,8 @@ public final class IndexedKeys extends CandidateKeys implements ReadAhead.KnownL
             }
             if (!enterLeaf(remaining)) {
                 long start = index.pacer().now();
-                merged = segments.open(remaining);
-                boolean found = merged.next();
+                NoInline.run(IndexedKeys::openSegments, this);
+                boolean found = Objects.requireNonNull(merged).next();
                 long nanos = index.pacer().missed(start);
                 if (inGap) {
                     store.missed(remaining, nanos);
@@ -84,6 +85,10 @@ public final class IndexedKeys extends CandidateKeys implements ReadAhead.KnownL
             }
         }
         return merged.next();
+    }
+
+    private void openSegments() throws IOException {
+        merged = segments.open(Objects.requireNonNull(rest));
     }
 
     private boolean nextInLeaf(Leaf current) {

@@ -1,5 +1,6 @@
 package io.stave.engine.query.range;
 
+import io.stave.engine.format.hint.AbbreviatedKeys;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.internal.Bounds;
 import java.io.IOException;
@@ -22,8 +23,9 @@ abstract class KeyRun {
 
     int keyLength;
 
-    /** The first bytes of the key, which decide most comparisons; see {@link AbbreviatedKeys#word}. */
-    long keyHead;
+    // The 16 bytes of the key that decide most comparisons; see abbreviate.
+    long firstWord;
+    long secondWord;
 
     /** The record's location: segment handle, offset and length. */
     int segment;
@@ -46,10 +48,26 @@ abstract class KeyRun {
     /** Returns the array that holds the current key. */
     abstract byte[] bytes() throws IOException;
 
-    final int compareKey(KeyRun other) throws IOException {
-        if (keyHead != other.keyHead) {
-            return Long.compare(keyHead, other.keyHead);
+    /**
+     * Prepares the current key for comparisons with those of other runs.
+     *
+     * @param shared the length of a prefix that they all have, such as their key space
+     */
+    final void abbreviate(int shared) throws IOException {
+        byte[] bytes = bytes();
+        firstWord = AbbreviatedKeys.word(bytes, keyAt + shared, keyLength - shared);
+        secondWord = AbbreviatedKeys.word(bytes, keyAt + shared + Long.BYTES, keyLength - shared - Long.BYTES);
+    }
+
+    /** Like {@link #compareKey(KeyRun)}, for keys that have both been {@linkplain #abbreviate abbreviated}. */
+    final int compareAbbreviated(KeyRun other) throws IOException {
+        if (firstWord != other.firstWord) {
+            return Long.compare(firstWord, other.firstWord);
         }
+        return secondWord != other.secondWord ? Long.compare(secondWord, other.secondWord) : compareKey(other);
+    }
+
+    final int compareKey(KeyRun other) throws IOException {
         return Arrays.compareUnsigned(
                 bytes(), keyAt, keyAt + keyLength, other.bytes(), other.keyAt, other.keyAt + other.keyLength);
     }

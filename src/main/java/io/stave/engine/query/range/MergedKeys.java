@@ -24,6 +24,10 @@ public final class MergedKeys extends CandidateKeys {
 
     private final SortedKeys owner;
     private final Bounds bounds;
+
+    /** The length of the prefix that all keys within the bounds have. */
+    private final int shared;
+
     private final DeadKeyFilter filter;
     private final ScanWorkspace workspace;
     private final KeyRun[] heap;
@@ -51,6 +55,7 @@ public final class MergedKeys extends CandidateKeys {
     MergedKeys(SortedKeys owner, Bounds bounds, ScanWorkspace workspace, DeadKeyFilter filter) throws IOException {
         this.owner = owner;
         this.bounds = bounds;
+        this.shared = bounds.to() == null ? 0 : Math.max(0, Arrays.mismatch(bounds.from(), bounds.to()));
         this.filter = filter;
         this.workspace = workspace;
         this.heap = workspace.runs();
@@ -60,7 +65,7 @@ public final class MergedKeys extends CandidateKeys {
             Bounds rest = filter.start(run.maxSequence);
             if (rest != null && run.seek(rest)) {
                 avoidableSeeks += rest == bounds && run instanceof HintRun ? 1 : 0;
-                if (!run.isPastEnd(bounds)) {
+                if (admit(run)) {
                     heap[size++] = run;
                 }
             }
@@ -68,6 +73,15 @@ public final class MergedKeys extends CandidateKeys {
         for (int i = size / 2 - 1; i >= 0; i--) {
             sink(i);
         }
+    }
+
+    /** Prepares a run that has moved for the heap. Returns false if it has left the bounds. */
+    private boolean admit(KeyRun run) throws IOException {
+        if (run.isPastEnd(bounds)) {
+            return false;
+        }
+        run.abbreviate(shared);
+        return true;
     }
 
     @Override
@@ -182,7 +196,7 @@ public final class MergedKeys extends CandidateKeys {
         DeferredRuns runs = workspace.deferred();
         for (int due; (due = runs.nextDue(size == 0 ? null : heap[0], bounds)) >= 0; runs.sought(due)) {
             KeyRun run = runs.open(due, owner, workspace);
-            if (run.seek(bounds) && !run.isPastEnd(bounds)) {
+            if (run.seek(bounds) && admit(run)) {
                 insert(run);
             }
         }
@@ -203,6 +217,8 @@ public final class MergedKeys extends CandidateKeys {
     /** Advances all runs past a key and keeps its latest record. Returns the number of records consumed. */
     private int takeNewest(byte[] reached) throws IOException {
         int entries = 0;
+        long firstWord = heap[0].firstWord;
+        long secondWord = heap[0].secondWord;
         sequence = 0;
         do {
             KeyRun top = heap[0];
@@ -211,13 +227,16 @@ public final class MergedKeys extends CandidateKeys {
             }
             entries++;
             moved(top.next());
-        } while (size > 0 && heap[0].compareKey(reached) == 0);
+        } while (size > 0
+                && heap[0].firstWord == firstWord
+                && heap[0].secondWord == secondWord
+                && heap[0].compareKey(reached) == 0);
         return entries;
     }
 
     /** Restores the heap after the top run has moved. */
     private void moved(boolean hasKey) throws IOException {
-        if (!hasKey || heap[0].isPastEnd(bounds)) {
+        if (!hasKey || !admit(heap[0])) {
             heap[0] = heap[--size];
         }
         sink(0);
@@ -260,7 +279,7 @@ public final class MergedKeys extends CandidateKeys {
     }
 
     private boolean isBefore(KeyRun one, KeyRun other) throws IOException {
-        int order = one.compareKey(other);
+        int order = one.compareAbbreviated(other);
         return bounds.descending() ? order > 0 : order < 0;
     }
 

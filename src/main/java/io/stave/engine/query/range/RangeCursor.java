@@ -11,6 +11,7 @@ import io.stave.engine.lock.StackGuard;
 import io.stave.engine.read.SegmentReplacedException;
 import io.stave.engine.spi.ExpiryCursor;
 import io.stave.internal.Bounds;
+import io.stave.internal.NoInline;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.NoSuchElementException;
@@ -56,16 +57,22 @@ public final class RangeCursor<T> implements Range.Cursor<T>, ExpiryCursor {
 
     @Override
     public boolean hasNext() {
+        ensureUsable();
+        return found != null || advance();
+    }
+
+    private void ensureUsable() {
         if (closed) {
             throw new IllegalStateException("the cursor is closed");
         }
         source.ensureOpen();
-        return found != null || advance();
     }
 
+    /** Does not call {@link #hasNext}, whose profile would make the JIT compiler inline the whole scan once more. */
     @Override
     public T next() {
-        T next = hasNext() ? found : null;
+        ensureUsable();
+        T next = found != null || advance() ? found : null;
         if (next == null) {
             throw new NoSuchElementException("there are no more keys in this range");
         }
@@ -78,17 +85,20 @@ public final class RangeCursor<T> implements Range.Cursor<T>, ExpiryCursor {
         return Objects.requireNonNull(keys).expiry();
     }
 
+    private void open() throws IOException {
+        keys = source.open(last == null ? bounds : bounds.after(last), damagedSegments);
+        pending = false;
+    }
+
     private boolean advance() {
         damage = null;
         while (true) {
             try {
-                CandidateKeys open = keys;
-                if (open == null) {
+                if (keys == null) {
                     StackGuard.ensureRoom();
-                    open = source.open(last == null ? bounds : bounds.after(last), damagedSegments);
-                    keys = open;
-                    pending = false;
+                    NoInline.run(RangeCursor::open, this);
                 }
+                CandidateKeys open = Objects.requireNonNull(keys);
                 if (!pending) {
                     if (!open.next()) {
                         return false;

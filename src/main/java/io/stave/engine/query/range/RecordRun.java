@@ -122,7 +122,6 @@ final class RecordRun extends KeyRun {
             fill(from, end);
         }
         keyAt = end - keyLength;
-        keyHead = AbbreviatedKeys.word(bytes(), keyAt, keyLength);
         offset = from;
         length = (int) RecordFormat.claimedLength(record, 0);
         sequence = RecordFormat.sequence(record, 0);

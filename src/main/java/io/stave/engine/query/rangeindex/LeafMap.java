@@ -4,6 +4,7 @@ import io.stave.engine.common.IndexMemory;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.KeyChange;
 import io.stave.internal.Bounds;
+import io.stave.internal.NoInline;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -215,7 +216,7 @@ final class LeafMap {
 
     /** The caller has accounted for it. */
     private void put(Leaf leaf, int unreadChanges) {
-        slots.set(leaf.from(), new Slot(leaf, unreadChanges));
+        NoInline.run(() -> slots.set(leaf.from(), new Slot(leaf, unreadChanges)));
     }
 
     private void remove(Slot slot) {
