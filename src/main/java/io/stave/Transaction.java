@@ -104,7 +104,7 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
     }
 
     /** Buffers a drop. */
-    interface Drops {
+    interface RangeDrops {
         void dropRange(byte @Nullable [] from, byte @Nullable [] to);
     }
 
@@ -112,7 +112,7 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
     private final ReadView reads;
     private final Writes writes;
     private final RangeDeletes rangeDeletes;
-    private final Drops drops;
+    private final RangeDrops drops;
     private final Predicate<Instant> passed;
 
     Transaction(
@@ -120,7 +120,7 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
             ReadView reads,
             Writes writes,
             RangeDeletes rangeDeletes,
-            Drops drops,
+            RangeDrops drops,
             Predicate<Instant> passed) {
         this.drops = drops;
         this.passed = passed;

@@ -73,7 +73,7 @@ final class HiddenKeys {
         return puts.stream().map(Put::key).toList();
     }
 
-    /** Whether merges could remove so many of the puts that waiting for them is cheaper than tombstones. */
+    /** Whether merges could remove enough of the puts to make waiting for them cheaper than tombstones. */
     boolean isWorthMerging() {
         return puts.stream()
                         .filter(put -> put.segment != (int) drop.segmentId())

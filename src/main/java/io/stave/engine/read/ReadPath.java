@@ -56,18 +56,14 @@ public final class ReadPath {
             if (overlay != null) {
                 Overlay.Result result = overlay.find(high, low, into);
                 if (result != Overlay.Result.UNKNOWN) {
-                    return result == Overlay.Result.PRESENT && !hides(key, into);
+                    return result == Overlay.Result.PRESENT && !drops.hide(key, into, segments);
                 }
             }
             return findInKeydir(high, low, key, into);
         }
 
         private boolean findInKeydir(long high, int low, Key key, Location into) {
-            return keydir.find(high, low, key, into) && !hides(key, into);
-        }
-
-        private boolean hides(Key key, Location record) {
-            return !drops.isEmpty() && drops.hide(key, segments.get(record.segment), record.offset);
+            return keydir.find(high, low, key, into) && !drops.hide(key, into, segments);
         }
 
         /**

@@ -14,6 +14,7 @@ import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.format.manifest.StoreSecret;
+import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.format.summary.Summary;
 import io.stave.engine.io.FileInUseException;
@@ -201,7 +202,7 @@ public final class Recovery {
             return Summary.EMPTY;
         }
         Summary summary = Summary.read(directory, found);
-        boolean unused = new ObsoleteFiles(directory).delete(Summary.NAME);
+        boolean unused = delete(Summary.NAME);
         return summary;
     }
 
@@ -262,7 +263,8 @@ public final class Recovery {
         try {
             ManifestFile.install(directory, manifest);
         } catch (NoSpaceException e) {
-            long dropBytes = Drops.of(manifest.unfinishedDrops(), 0).bytes();
+            long dropBytes =
+                    manifest.unfinishedDrops().stream().mapToLong(Drop::length).sum();
             if (!reserve.shrinkForManifest(manifest.segments().size(), dropBytes)) {
                 throw e;
             }

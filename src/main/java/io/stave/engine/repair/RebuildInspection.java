@@ -13,13 +13,13 @@ import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentCompression;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentScanner;
+import io.stave.engine.io.RandomBytes;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.MergedFile;
 import java.io.IOException;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -308,7 +308,8 @@ final class RebuildInspection {
                 stores.isEmpty() ? StoreId.random() : stores.iterator().next();
         stores.remove(storeId);
         long ceiling = lastSequence + SEQUENCE_MARGIN;
-        History history = new History(List.of(new History.Epoch(new SecureRandom().nextLong(), ceiling)));
+        History history = new History(
+                List.of(new History.Epoch(RandomBytes.next(Long.BYTES).getLong(), ceiling)));
         boolean hasDropped = !drops.isEmpty()
                 || (merged != null && merged.drops() != null)
                 || files.segments().values().stream().anyMatch(FoundSegment::allowsDrops);

@@ -4,6 +4,7 @@ import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.DropChanges;
 import io.stave.engine.keydir.Key;
+import io.stave.engine.keydir.Location;
 import io.stave.internal.Bounds;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -177,6 +178,11 @@ public final class Drops {
     public boolean hide(Key key, @Nullable Segment segment, int offset) {
         Drop drop = covering(key);
         return drop != null && segment != null && isOlder(segment, offset, drop);
+    }
+
+    /** The same for a location from the keydir. Without drops, it looks nothing up. */
+    public boolean hide(Key key, Location record, LiveSegments segments) {
+        return !isEmpty() && hide(key, segments.get(record.segment), record.offset);
     }
 
     /** Whether a record of a key that the drop covers is older than the drop. */

@@ -166,8 +166,7 @@ public final class KeydirUpdater {
 
     /** For the listener, a key that a drop hides has been absent since the drop. */
     private boolean isHidden(Key key, Location record) {
-        Drops unfinished = drops.get();
-        return !unfinished.isEmpty() && unfinished.hide(key, segments.get(record.segment), record.offset);
+        return drops.get().hide(key, record, segments);
     }
 
     private void removePrevious(@Nullable BlobReference successor) {

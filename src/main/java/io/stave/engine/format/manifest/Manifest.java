@@ -128,47 +128,18 @@ public record Manifest(
 
     /** Returns the next generation, with a new sequence ceiling. */
     public Manifest withSequenceCeiling(long ceiling) {
-        return new Manifest(
-                storeId,
-                secret,
-                generation + 1,
-                ceiling,
-                segmentIdCeiling,
-                origins,
-                segments,
-                retention,
-                history,
-                drops);
+        return copy(generation + 1, ceiling, segmentIdCeiling, segments);
     }
 
     /** Returns the next generation, with a new segment id ceiling. */
     public Manifest withSegmentIdCeiling(long ceiling) {
-        return new Manifest(
-                storeId,
-                secret,
-                generation + 1,
-                sequenceCeiling,
-                ceiling,
-                origins,
-                segments,
-                retention,
-                history,
-                drops);
+        return copy(generation + 1, sequenceCeiling, ceiling, segments);
     }
 
     /** Returns the next generation, with exactly these segments. */
     public Manifest withSegments(List<ListedSegment> newSegments) {
-        return new Manifest(
-                storeId,
-                secret,
-                generation + 1,
-                sequenceCeiling,
-                segmentIdCeiling,
-                origins,
-                newSegments,
-                retention,
-                history.extendedTo(lastSealedSequence()),
-                drops);
+        return copy(generation + 1, sequenceCeiling, segmentIdCeiling, newSegments)
+                .withHistory(history.extendedTo(lastSealedSequence()));
     }
 
     /** Returns the next generation, with a segment added or its entry replaced. */
@@ -186,57 +157,35 @@ public record Manifest(
                         ? segment
                         : segment.withForced(lengths.get(segment.id())))
                 .toList();
-        return new Manifest(
-                storeId,
-                secret,
-                generation,
-                sequenceCeiling,
-                segmentIdCeiling,
-                origins,
-                changed,
-                retention,
-                history,
-                drops);
+        return copy(generation, sequenceCeiling, segmentIdCeiling, changed);
     }
 
     /** Returns a copy of the same generation, with a new segment id ceiling. */
     public Manifest copyWithIdCeiling(long ceiling) {
-        return new Manifest(
-                storeId, secret, generation, sequenceCeiling, ceiling, origins, segments, retention, history, drops);
+        return copy(generation, sequenceCeiling, ceiling, segments);
     }
 
     /** Returns a copy of the same generation, with a new retention state. */
     public Manifest withRetention(@Nullable RetentionState nowKept) {
-        return new Manifest(
-                storeId,
-                secret,
-                generation,
-                sequenceCeiling,
-                segmentIdCeiling,
-                origins,
-                segments,
-                nowKept,
-                history,
-                drops);
+        return copy(nowKept, history, drops);
     }
 
     /** Returns a copy of the same generation, with a new history. */
     public Manifest withHistory(History next) {
-        return new Manifest(
-                storeId,
-                secret,
-                generation,
-                sequenceCeiling,
-                segmentIdCeiling,
-                origins,
-                segments,
-                retention,
-                next,
-                drops);
+        return copy(retention, next, drops);
     }
 
     /** Returns a copy of the same generation, with other drops. */
     public Manifest withDrops(@Nullable List<Drop> unfinished) {
+        return copy(retention, history, unfinished);
+    }
+
+    private Manifest copy(long newGeneration, long maxSequence, long maxSegmentId, List<ListedSegment> listed) {
+        return new Manifest(
+                storeId, secret, newGeneration, maxSequence, maxSegmentId, origins, listed, retention, history, drops);
+    }
+
+    private Manifest copy(@Nullable RetentionState newRetention, History newHistory, @Nullable List<Drop> newDrops) {
         return new Manifest(
                 storeId,
                 secret,
@@ -245,9 +194,9 @@ public record Manifest(
                 segmentIdCeiling,
                 origins,
                 segments,
-                retention,
-                history,
-                unfinished);
+                newRetention,
+                newHistory,
+                newDrops);
     }
 
     /** Returns a copy of the same generation, with the drops of newly sealed segments. */

@@ -6,7 +6,6 @@ import io.stave.engine.keydir.Location;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.read.ReadContext;
 import io.stave.engine.read.ReadPath;
-import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.Segment;
@@ -92,8 +91,7 @@ public final class UndoRecorder {
         if (log.openCount() == 0 || !keydir.find(high, low, key, present)) {
             return false;
         }
-        Drops drops = log.snapshot(0).point().drops();
-        return drops.isEmpty() || !drops.hide(key, segments.get(present.segment), present.offset);
+        return !log.snapshot(0).point().drops().hide(key, present, segments);
     }
 
     private boolean record(GroupRecords group, int i) {
