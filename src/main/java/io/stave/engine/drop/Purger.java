@@ -79,6 +79,9 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
         long olderBytes = Long.MAX_VALUE;
         long shrankAt;
 
+        /** Whether its last step found keys that merges may remove. */
+        boolean waiting;
+
         Progress(Drop drop) {
             this.phase = drop.silent() ? Phase.RELEASE : Phase.TOMBSTONES;
             this.rest = drop.range();
@@ -252,6 +255,12 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
     private boolean step(Drop drop, Tombstones tombstones, boolean awaitMerges) {
         boolean first = !progress.containsKey(drop.sequence());
         Progress own = progress.computeIfAbsent(drop.sequence(), sequence -> new Progress(drop));
+        // Reading the same keys again in each pass would slow down the release of a newer drop.
+        boolean unchanged = own.phase == Phase.AWAIT_MERGES && !olderSegmentsShrank(drop, own);
+        if (own.waiting && unchanged && awaitMerges && mayMerge(own)) {
+            return false;
+        }
+        own.waiting = false;
         HiddenKeys step = HiddenKeys.find(
                 queries.keys(), drop, own.rest, store.settings().dropStepKeys(), own.phase == Phase.TOMBSTONES);
         Bounds rest = step.rest();
@@ -261,9 +270,9 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
             return true;
         }
         if (own.phase == Phase.AWAIT_MERGES && step.isWorthMerging()) {
-            boolean waits = awaitMerges && mayMerge(drop, own);
-            own.phase = waits ? own.phase : Phase.TOMBSTONES;
-            return !waits;
+            own.waiting = awaitMerges && mayMerge(own);
+            own.phase = own.waiting ? own.phase : Phase.TOMBSTONES;
+            return !own.waiting;
         }
         tombstones.add(drop, step, () -> {
             if (rest != null) {
@@ -290,17 +299,23 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
         }
     }
 
-    /** Whether merges may yet remove more of the hidden puts. */
-    private boolean mayMerge(Drop drop, Progress own) {
-        long now = clock.nanos();
+    /** Whether the segments that are older than the drop have shrunk since the last call. */
+    private boolean olderSegmentsShrank(Drop drop, Progress own) {
         long olderBytes = reads.segments().stream()
                 .filter(segment -> segment.maxSequence() < drop.sequence())
                 .mapToLong(Segment::length)
                 .sum();
-        if (olderBytes < own.olderBytes) {
-            own.olderBytes = olderBytes;
-            own.shrankAt = now;
+        if (olderBytes >= own.olderBytes) {
+            return false;
         }
+        own.olderBytes = olderBytes;
+        own.shrankAt = clock.nanos();
+        return true;
+    }
+
+    /** Whether merges may yet remove more of the hidden puts. */
+    private boolean mayMerge(Progress own) {
+        long now = clock.nanos();
         return now - own.releasedAt < MAX_MERGE_NANOS && now - own.shrankAt < MAX_IDLE_MERGE_NANOS;
     }
 

@@ -22,6 +22,8 @@ import io.stave.engine.common.Scheduler;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.support.Background;
+import io.stave.engine.support.GateDirectory;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.TestNanoClock;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -84,6 +86,25 @@ class PurgerTest extends DropStores {
         }
         try (Stave store = open(disk.afterCrash(CrashState.syncedOnly()), OPTIONS)) {
             assertEquals(List.of(), keys(store));
+        }
+    }
+
+    @Test
+    void dropThatWaitsForMergesDoesNotReadItsKeysAgain() {
+        GateDirectory files = new GateDirectory(disk);
+        try (Stave store = Engine.open(
+                files,
+                OPTIONS,
+                new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, new TestNanoClock(), IndexSettings.EAGER, 8))) {
+            fill(store, "a", 200, 300);
+            store.dropPrefix(bytes("a"));
+            purge(store);
+            int reads = files.count(FileOp.TOUCH, name -> true);
+
+            assertFalse(StoreInternals.purge(store));
+
+            assertEquals(1, store.stats().unfinishedDrops());
+            assertEquals(reads, files.count(FileOp.TOUCH, name -> true));
         }
     }
 
