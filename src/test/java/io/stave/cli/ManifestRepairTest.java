@@ -62,6 +62,16 @@ class ManifestRepairTest {
     }
 
     @Test
+    void interruptedCheckpointIsNotRepairedIntoAStore() throws IOException {
+        checkpointAndWrite();
+        Files.delete(backup.resolve("MANIFEST"));
+        Files.createFile(backup.resolve("CHECKPOINT.tmp"));
+
+        assertContains("Take the checkpoint again", new SampleStore(backup).run(3, "repair"));
+        assertFalse(Files.exists(backup.resolve("MANIFEST")));
+    }
+
+    @Test
     void missingManifestIsRebuilt() throws IOException {
         Files.delete(manifest);
         assertContains("stave repair", sample.run(3, "merge"));

@@ -4,6 +4,7 @@ import io.stave.CorruptionException;
 import io.stave.engine.format.manifest.History;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.manifest.StoreSecret;
 import io.stave.engine.format.segment.CompressedRecords;
 import io.stave.engine.format.segment.Drop;
@@ -19,6 +20,7 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.MergedFile;
+import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -82,9 +84,13 @@ final class RebuildInspection {
      * Reads every segment.
      *
      * @param reason what is wrong with the old MANIFEST
-     * @throws CorruptionException if a segment was renamed or comes from an unrelated store
+     * @throws CorruptionException if a segment was renamed or comes from an unrelated store, or if this is an
+     *     interrupted checkpoint, whose losses are unknown
      */
     static RepairPlan plan(StoreDirectory directory, String reason) throws IOException {
+        if (directory.exists(StoreFiles.CHECKPOINT_UPDATE) && !directory.exists(ManifestFile.NAME)) {
+            throw new CorruptionException(ManifestFile.NAME, 0, "a manifest", "no file", StoreFiles.UNFINISHED_ADVICE);
+        }
         RepairPlan plan =
                 new RebuildInspection(directory, SegmentDiscovery.of(directory).withNewestList()).plan(reason);
         return plan.with(Losses.find(directory, plan, Set.of()));
