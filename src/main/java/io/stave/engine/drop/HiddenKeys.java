@@ -41,14 +41,22 @@ final class HiddenKeys {
     /**
      * Reads one step of a range, which is part of the drop's.
      *
+     * @param delegate the records that it hides are skipped
      * @param maxKeys includes the keys that are not hidden
      * @param exact whether to read the newer segments too, which leaves out the keys that have a record there
      */
-    static HiddenKeys find(LiveKeys store, Drop drop, Bounds range, int maxKeys, boolean exact) {
+    static HiddenKeys find(
+            LiveKeys store, Drop drop, @Nullable Drop delegate, Bounds range, int maxKeys, boolean exact) {
         HiddenKeys found = new HiddenKeys(drop, maxKeys);
-        byte[] stop = store.walkRecords(range, segment -> exact || segment.minSequence() < drop.sequence(), found::add);
+        byte[] stop = store.walkRecords(
+                range, delegate, segment -> exact || segment.minSequence() < drop.sequence(), found::add);
         found.rest = stop == null ? null : range.startAt(stop);
         return found;
+    }
+
+    /** The last step of a drop that has nothing to do. */
+    static HiddenKeys none(Drop drop) {
+        return new HiddenKeys(drop, 0);
     }
 
     private boolean add(MergedKeys newest) {
@@ -67,6 +75,10 @@ final class HiddenKeys {
     @Nullable
     Bounds rest() {
         return rest;
+    }
+
+    boolean hasKeyIn(Bounds range) {
+        return puts.stream().anyMatch(put -> range.contains(put.key.array()));
     }
 
     List<KeyBytes> keys() {

@@ -25,11 +25,15 @@ import io.stave.engine.write.KeydirUpdater;
 import io.stave.engine.write.WriteQueue;
 import io.stave.internal.Bounds;
 import java.io.IOException;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finishes drops, on the {@code stave-drop} worker. A drop can end once every put that it hides is gone from the disk
@@ -63,7 +67,10 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    private static final Comparator<Drop> BY_SEQUENCE = Comparator.comparingLong(Drop::sequence);
+
     private enum Phase {
+        AWAIT_DELEGATE,
         RELEASE,
         AWAIT_MERGES,
         TOMBSTONES
@@ -73,6 +80,11 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
     private static final class Progress {
         Phase phase;
         Bounds rest;
+
+        @Nullable
+        Drop delegate;
+
+        boolean started;
         long releasedAt;
 
         // The total length of the segments that are older than the drop, and when that last fell.
@@ -82,8 +94,10 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
         /** Whether its last step found keys that merges may remove. */
         boolean waiting;
 
-        Progress(Drop drop) {
-            this.phase = drop.silent() ? Phase.RELEASE : Phase.TOMBSTONES;
+        Progress(Drop drop, @Nullable Drop delegate) {
+            this.delegate = delegate;
+            boolean covered = delegate != null && delegate.sequence() > drop.sequence();
+            this.phase = covered ? Phase.AWAIT_DELEGATE : drop.silent() ? Phase.RELEASE : Phase.TOMBSTONES;
             this.rest = drop.range();
         }
     }
@@ -105,6 +119,9 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
     @GuardedBy("lock")
     private final Map<Long, Progress> progress = new HashMap<>();
 
+    @GuardedBy("lock")
+    private final Delegation delegation;
+
     /** The drops for which the worker was last woken. Leader only. */
     private Drops seen = Drops.NONE;
 
@@ -125,6 +142,7 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
         this.keydir = keydir;
         this.load = load;
         this.madeGarbage = madeGarbage;
+        this.delegation = new Delegation(queue.lastSequence());
         this.clock = store.settings().clock();
         this.worker = store.worker("stave-drop", this::work);
     }
@@ -176,8 +194,13 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
             return false;
         }
         load.await();
-        long newest = before.get(before.size() - 1).sequence();
-        while (steps(drop -> drop.sequence() <= newest && !isPostponed(drop), awaitMerges)) {}
+        // The second round is for delegates that have begun during the first.
+        for (int round = 0;
+                round < 2 && !before.isEmpty();
+                round++, before = reads.drops().list()) {
+            long newest = before.get(before.size() - 1).sequence();
+            while (steps(drop -> drop.sequence() <= newest && !isPostponed(drop), awaitMerges)) {}
+        }
         return true;
     }
 
@@ -226,14 +249,19 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
             boolean worked = false;
             StaveException unreadable = null;
             boolean released = false;
-            for (Drop drop : reads.drops().list()) {
+            List<Drop> unfinished = reads.drops().list();
+            for (Drop drop : unfinished) {
                 ensureOpen();
-                Progress own = progress.get(drop.sequence());
-                boolean releases = own != null && own.phase == Phase.RELEASE;
+                if (!selected.test(drop)) {
+                    continue;
+                }
+                Progress own = progressOf(drop, unfinished, selected);
+                boolean releases = own.started && own.phase == Phase.RELEASE;
                 try {
-                    // One large drop is released after the other, so that each frees its space early.
-                    if (selected.test(drop) && !(releases && released)) {
-                        worked |= step(drop, tombstones, awaitMerges);
+                    if (own.phase == Phase.AWAIT_DELEGATE) {
+                        worked |= endAfterDelegate(drop, own, unfinished, tombstones);
+                    } else if (!(releases && released)) { // one after the other, so that each frees its space early
+                        worked |= step(drop, own, tombstones, awaitMerges);
                         released |= releases;
                     }
                 } catch (CorruptionException e) {
@@ -251,10 +279,35 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
     }
 
     @GuardedBy("lock")
-    @SuppressWarnings("GuardedBy") // the lambda runs before the lock is released
-    private boolean step(Drop drop, Tombstones tombstones, boolean awaitMerges) {
-        boolean first = !progress.containsKey(drop.sequence());
-        Progress own = progress.computeIfAbsent(drop.sequence(), sequence -> new Progress(drop));
+    @SuppressWarnings("GuardedBy") // the predicate runs under the lock
+    private Progress progressOf(Drop drop, List<Drop> unfinished, Predicate<Drop> selected) {
+        Progress own = progress.get(drop.sequence());
+        if (own == null) {
+            Drop newer = delegation.newer(drop, unfinished, selected.and(other -> !isPostponed(other)));
+            own = new Progress(
+                    drop, newer != null ? newer : delegation.older(drop, unfinished, other -> isWorking(other)));
+            progress.put(drop.sequence(), own);
+        }
+        return own;
+    }
+
+    @GuardedBy("lock")
+    private boolean isWorking(Drop drop) {
+        Progress own = progress.get(drop.sequence());
+        return own != null && own.phase != Phase.AWAIT_DELEGATE;
+    }
+
+    @GuardedBy("lock")
+    private boolean endAfterDelegate(Drop drop, Progress own, List<Drop> unfinished, Tombstones tombstones) {
+        boolean ended = Collections.binarySearch(unfinished, Objects.requireNonNull(own.delegate), BY_SEQUENCE) < 0;
+        if (ended) {
+            add(drop, own, HiddenKeys.none(drop), tombstones);
+        }
+        return ended;
+    }
+
+    @GuardedBy("lock")
+    private boolean step(Drop drop, Progress own, Tombstones tombstones, boolean awaitMerges) {
         // Reading the same keys again in each pass would slow down the release of a newer drop.
         boolean unchanged = own.phase == Phase.AWAIT_MERGES && !olderSegmentsShrank(drop, own);
         if (own.waiting && unchanged && awaitMerges && mayMerge(own)) {
@@ -262,9 +315,14 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
         }
         own.waiting = false;
         HiddenKeys step = HiddenKeys.find(
-                queries.keys(), drop, own.rest, store.settings().dropStepKeys(), own.phase == Phase.TOMBSTONES);
-        Bounds rest = step.rest();
-        boolean small = first && rest == null;
+                queries.keys(),
+                drop,
+                own.delegate,
+                own.rest,
+                store.settings().dropStepKeys(),
+                own.phase == Phase.TOMBSTONES);
+        boolean small = !own.started && step.rest() == null;
+        own.started = true;
         if (own.phase == Phase.RELEASE && !small) {
             release(drop, own, step);
             return true;
@@ -274,18 +332,29 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
             own.phase = own.waiting ? own.phase : Phase.TOMBSTONES;
             return !own.waiting;
         }
+        add(drop, own, step, tombstones);
+        return true;
+    }
+
+    @GuardedBy("lock")
+    @SuppressWarnings("GuardedBy") // the lambda runs before the lock is released
+    private void add(Drop drop, Progress own, HiddenKeys step, Tombstones tombstones) {
+        Bounds rest = step.rest();
         tombstones.add(drop, step, () -> {
             if (rest != null) {
                 own.rest = rest;
             } else {
                 progress.remove(drop.sequence());
+                delegation.ended(drop);
                 madeGarbage.run(); // its home can be merged now
             }
         });
-        return true;
     }
 
     private void release(Drop drop, Progress own, HiddenKeys step) {
+        if (own.delegate != null && step.hasKeyIn(own.delegate.range())) {
+            own.delegate = null; // a released put no longer shadows the older ones of its key
+        }
         step.release(reads, keydir);
         Bounds rest = step.rest();
         own.rest = rest == null ? drop.range() : rest;

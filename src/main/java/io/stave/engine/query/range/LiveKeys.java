@@ -6,6 +6,7 @@ import io.stave.StaveException;
 import io.stave.StoreIOException;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.summary.Summary;
 import io.stave.engine.io.FileErrors;
@@ -129,6 +130,12 @@ public final class LiveKeys implements RangeSource {
      * @return the key at which the visitor stopped, or null
      */
     public byte @Nullable [] walkRecords(Bounds bounds, Predicate<Segment> included, Predicate<MergedKeys> visitor) {
+        return walkRecords(bounds, null, included, visitor);
+    }
+
+    /** The same, but seeks past the keys whose newest record {@code skipped} hides. */
+    public byte @Nullable [] walkRecords(
+            Bounds bounds, @Nullable Drop skipped, Predicate<Segment> included, Predicate<MergedKeys> visitor) {
         byte[] last = null;
         while (true) {
             Cache current = currentCache();
@@ -136,7 +143,7 @@ public final class LiveKeys implements RangeSource {
             segments.removeIf(included.negate());
             try {
                 MergedKeys keys = current.sorted.mergeAll(
-                        new LiveView(0, 0, segments), last == null ? bounds : bounds.after(last));
+                        new LiveView(0, 0, segments), last == null ? bounds : bounds.after(last), skipped);
                 boolean stopped = false;
                 while (!stopped && keys.next()) {
                     last = keys.key();

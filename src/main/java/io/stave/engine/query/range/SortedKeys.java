@@ -116,9 +116,14 @@ public final class SortedKeys {
         return merge(view, bounds, damaged, new DeadKeyFilter(known, bounds, published, view.time(), this::remember));
     }
 
-    /** Like {@link #merge}, but also returns the keys that are known to be dead. */
-    MergedKeys mergeAll(ScanView view, Bounds bounds) throws IOException {
-        return merge(view, bounds, Set.of(), new DeadKeyFilter(DeadRanges.NONE, bounds, 0, 0, span -> {}));
+    /** Like {@link #merge}, but also returns the keys that are known to be dead, unless {@code skipped} hides them. */
+    MergedKeys mergeAll(ScanView view, Bounds bounds, @Nullable Drop skipped) throws IOException {
+        DeadRanges hidden = skipped == null ? DeadRanges.NONE : DeadRanges.NONE.with(hiddenBy(skipped));
+        return merge(view, bounds, Set.of(), new DeadKeyFilter(hidden, bounds, 0, 0, span -> {}));
+    }
+
+    private static Span hiddenBy(Drop drop) {
+        return new Span(drop.range().from(), drop.range().to(), drop.sequence(), Long.MIN_VALUE, DROP_WEIGHT);
     }
 
     /** A race only repeats a range or loses one, which costs time. */
@@ -126,8 +131,7 @@ public final class SortedKeys {
         long known = lastDrop;
         int oldest = Math.max(0, drops.size() - MAX_NEW_DROPS);
         for (int i = drops.size() - 1; i >= oldest && drops.get(i).sequence() > known; i--) {
-            Drop drop = drops.get(i);
-            remember(new Span(drop.range().from(), drop.range().to(), drop.sequence(), Long.MIN_VALUE, DROP_WEIGHT));
+            remember(hiddenBy(drops.get(i)));
             lastDrop = drops.get(drops.size() - 1).sequence();
         }
     }

@@ -1,0 +1,133 @@
+package io.stave.engine.drop;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.SegmentStats;
+import io.stave.Snapshot;
+import io.stave.Stave;
+import io.stave.engine.Engine;
+import io.stave.engine.StoreInternals;
+import io.stave.engine.common.EngineSettings;
+import io.stave.engine.common.IndexSettings;
+import io.stave.engine.common.Scheduler;
+import io.stave.engine.format.segment.Drop;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.support.TestNanoClock;
+import io.stave.internal.Bounds;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Drops that overlap share their work, and none of their keys returns for that. */
+class DelegationTest extends DropStores {
+
+    private static final int DROPS = 40;
+    private static final int KEYS_PER_DROP = 3;
+
+    @ParameterizedTest
+    @ValueSource(strings = {"at once", "later", "after a reopen"})
+    void truncationsOfALogGiveEachKeyOneTombstone(String finished) {
+        Stave store = open();
+        fill(store, "a", DROPS * KEYS_PER_DROP, 1);
+        for (int i = 1; i <= DROPS; i++) {
+            store.dropRange(null, key("a", i * KEYS_PER_DROP));
+            if (finished.equals("at once")) {
+                assertTrue(StoreInternals.purge(store));
+                assertEquals(0, store.stats().unfinishedDrops(), "one step reaches the new keys");
+            }
+        }
+        if (finished.equals("after a reopen")) {
+            store.close();
+            store = open();
+        }
+        long before = store.stats().lastVersion();
+        store.merge();
+
+        assertEquals(0, store.stats().unfinishedDrops());
+        assertTrue(store.stats().lastVersion() - before <= DROPS * (KEYS_PER_DROP + 1));
+        store.close();
+        assertNoKeyReturns();
+    }
+
+    @Test
+    void releasedPutDoesNotUncoverTheOneThatItsDelegatePassedOver() {
+        TestNanoClock time = new TestNanoClock();
+        EngineSettings settings = new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, time, IndexSettings.EAGER, 8);
+        try (Stave store = Engine.open(disk, OPTIONS, settings)) {
+            fill(store, "a", 30, 1);
+            endSegment(store);
+            long first = store.dropPrefix(bytes("a"));
+            fill(store, "a", 30, 300);
+            endSegment(store);
+            purge(store);
+            time.now += Purger.MAX_IDLE_MERGE_NANOS;
+            purge(store);
+            assertEquals(0, store.stats().unfinishedDrops());
+            assertEquals(0, store.stats().space().tombstoneBytes() / 100, "the newer puts shadow the older ones");
+
+            long second = store.dropPrefix(bytes("a"));
+            purge(store);
+            store.merge(store.stats().segments().stream()
+                    .filter(segment -> segment.maxVersion() >= first && segment.maxVersion() < second)
+                    .map(SegmentStats::id)
+                    .toList());
+            purge(store);
+            time.now += Purger.MAX_IDLE_MERGE_NANOS;
+            purge(store);
+            assertEquals(0, store.stats().unfinishedDrops());
+        }
+        assertNoKeyReturns();
+    }
+
+    /** A saved keydir may lack keys that they have released. */
+    @Test
+    void dropsOfAnEarlierOpenRelyOnlyOnNewerOnesOfThatKind() {
+        List<Drop> drops = List.of(drop("c", 1), drop("d", 2), drop("a", 3), drop("e", 11));
+        Delegation delegation = new Delegation(10);
+
+        assertEquals(drops.get(1), delegation.newer(drops.get(0), drops, drop -> true));
+        assertNull(delegation.newer(drops.get(1), drops, drop -> true));
+        assertNull(delegation.older(drops.get(1), drops, drop -> true));
+        assertEquals(drops.get(2), delegation.older(drops.get(3), drops, drop -> true));
+    }
+
+    @Test
+    void coveredDropEndsOnlyAfterItsDelegateAndIsNotHeldUpByAPostponedOne() {
+        try (Stave store = open()) {
+            fill(store, "a", 60, 1);
+            store.dropRange(null, key("a", 3));
+            try (Snapshot between = store.snapshot()) {
+                store.dropRange(null, key("a", 6));
+                store.dropRange(null, key("a", 60));
+                purge(store);
+                assertEquals(2, store.stats().unfinishedDrops());
+                assertEquals(57, keys(between).size());
+            }
+            StoreInternals.purge(store);
+            StoreInternals.purge(store);
+            assertEquals(2, store.stats().unfinishedDrops());
+            store.merge();
+            assertEquals(0, store.stats().unfinishedDrops());
+        }
+        assertNoKeyReturns();
+    }
+
+    private static Drop drop(String end, long sequence) {
+        return new Drop(Bounds.between(null, bytes(end)), true, sequence, 1, 0);
+    }
+
+    private static void endSegment(Stave store) {
+        store.put(bytes("b"), new byte[4000]);
+    }
+
+    private void assertNoKeyReturns() {
+        try (Stave store = open(disk.afterCrash(CrashState.syncedOnly()), OPTIONS)) {
+            assertEquals(
+                    List.of(),
+                    keys(store).stream().filter(key -> key.startsWith("a")).toList());
+        }
+    }
+}
