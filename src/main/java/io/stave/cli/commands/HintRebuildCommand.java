@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
             "Rebuilds one hint, or those of all sealed segments, immediately. If a segment is damaged, its hint"
                     + " is left unchanged, the others are rebuilt, and the exit code is 3. Takes the store's lock, and"
                     + " exits with 4 if another process has the store open for writing. A writer repairs hints in the"
-                    + " background only if they were damaged before it opened the store, so restart it and let it run.",
+                    + " background only if they were damaged before it opened the store, so restart it and let it run for a few minutes.",
             ""
         },
         footer = {"", "Examples:", "  stave hint rebuild my-store 7", "  stave hint rebuild my-store"})

@@ -134,7 +134,7 @@ public record Anomaly(
 
     private static String rebuild(SegmentFiles files, ListedSegment segment) {
         return "run '" + rebuildCommand(files, segment.id())
-                + "' while no writer has the store open, or restart the writer and let it run";
+                + "' while no writer has the store open, or restart the writer and let it run for a few minutes";
     }
 
     private static String rebuildCommand(SegmentFiles files, long segmentId) {

@@ -123,10 +123,11 @@ public final class InputDeleter {
         if (store.sizing().deletions().add(input.length(), nanos) && !warned.getAndSet(true)) {
             new StoreLog(store.directory().path())
                     .warn(
-                            "deleting a merged segment of " + (input.length() >> 20) + " MiB took "
-                                    + TimeUnit.NANOSECONDS.toMillis(nanos) + " ms, which may stall reads, so new"
-                                    + " segments will be shorter. If the file system is mounted with 'discard', mount"
-                                    + " it without, and run fstrim at a quiet time instead.",
+                            "deleting merged segments is slow, about "
+                                    + Math.round(nanos / 1e6 * (256 << 20) / input.length())
+                                    + " ms per 256 MiB, which may stall reads. New segments will be shorter. If the file"
+                                    + " system is mounted with 'discard', mount it without, and run fstrim at a quiet"
+                                    + " time instead.",
                             null);
         }
     }
