@@ -92,6 +92,7 @@ class PurgerTest extends DropStores {
     @Test
     void dropThatWaitsForMergesDoesNotReadItsKeysAgain() {
         GateDirectory files = new GateDirectory(disk);
+        files.resident(false); // so that hints are read with calls that it counts
         try (Stave store = Engine.open(
                 files,
                 OPTIONS,
@@ -99,12 +100,12 @@ class PurgerTest extends DropStores {
             fill(store, "a", 200, 300);
             store.dropPrefix(bytes("a"));
             purge(store);
-            int reads = files.count(FileOp.TOUCH, name -> true);
+            int reads = files.count(FileOp.READ, name -> true);
 
             assertFalse(StoreInternals.purge(store));
 
             assertEquals(1, store.stats().unfinishedDrops());
-            assertEquals(reads, files.count(FileOp.TOUCH, name -> true));
+            assertEquals(reads, files.count(FileOp.READ, name -> true));
         }
     }
 
