@@ -10,22 +10,35 @@ import java.util.List;
  * The child process that runs one round on one store. It prints the results on one line, or fails with a stack trace.
  */
 public final class ApplicationChild {
+    /** What the process does. */
+    public enum Job {
+        ALL_WORKLOADS,
+        PREPARE_FIRST_MINUTE,
+        FIRST_MINUTE
+    }
+
     private ApplicationChild() {}
 
     /** {@return its arguments, in the order that {@link #main} reads them} */
-    public static List<String> arguments(Engine engine, Path directory, int keys, double seconds) {
-        return List.of(engine.name(), directory.toString(), Integer.toString(keys), Double.toString(seconds));
+    public static List<String> arguments(Job job, Engine engine, Path directory, int keys, double seconds) {
+        return List.of(
+                job.name(), engine.name(), directory.toString(), Integer.toString(keys), Double.toString(seconds));
     }
 
     /** Runs the round. */
     public static void main(String[] args) {
         Signals.own();
         try {
-            Results results = ApplicationWorkloads.run(
-                    Engine.valueOf(args[0])::open,
-                    Path.of(args[1]),
-                    Integer.parseInt(args[2]),
-                    Double.parseDouble(args[3]));
+            ApplicationWorkloads.Opener opener = Engine.valueOf(args[1])::open;
+            Path directory = Path.of(args[2]);
+            int keys = Integer.parseInt(args[3]);
+            double seconds = Double.parseDouble(args[4]);
+            Results results =
+                    switch (Job.valueOf(args[0])) {
+                        case ALL_WORKLOADS -> ApplicationWorkloads.run(opener, directory, keys, seconds);
+                        case PREPARE_FIRST_MINUTE -> FirstMinute.prepare(opener, directory, keys);
+                        case FIRST_MINUTE -> FirstMinute.run(opener, directory, keys, seconds);
+                    };
             Signals.say(Signals.RESULT + Json.write(results.all(), false));
         } catch (Throwable e) {
             e.printStackTrace();

@@ -12,7 +12,7 @@ public enum ApplicationMetric {
     HANDLES_64("Increment a random counter with begin and commit, durable, 64 threads", Kind.RATE),
     LOAD("Load the orders and their index, and close", Kind.SECONDS),
     DISK("Size on disk after the load", Kind.BYTES),
-    OPEN("Open and read the first page", Kind.SECONDS),
+    OPEN("Open and read the first page, in a warm JVM", Kind.SECONDS),
     FIRST_COUNT("Count the orders, first time", Kind.SECONDS),
     REPEATED_COUNT("Count the orders again", Kind.SECONDS),
     UPDATE("Update an order and its index entry", Kind.RATE),

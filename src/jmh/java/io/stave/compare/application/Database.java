@@ -37,7 +37,7 @@ interface Database extends AutoCloseable {
 
     long countOrders() throws SQLException;
 
-    /** Durably deletes all orders and their index entries, not necessarily atomically. */
+    /** Deletes all orders and their index entries, durably and atomically. */
     void deleteOrders() throws SQLException;
 
     @Override

@@ -1,5 +1,6 @@
 package io.stave.compare.application;
 
+import io.stave.Batch;
 import io.stave.Codec;
 import io.stave.Durability;
 import io.stave.KeySpace;
@@ -153,9 +154,7 @@ final class StaveDatabase implements Database {
 
     @Override
     public void deleteOrders() {
-        // The index goes first, so that no entry refers to a missing order.
-        indexSpace.clear();
-        orderSpace.clear();
+        store.apply(new Batch().drop(indexSpace).drop(orderSpace));
     }
 
     @Override

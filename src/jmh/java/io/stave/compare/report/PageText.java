@@ -34,9 +34,10 @@ final class PageText {
         List<String> unchecked = distinct(
                 comparisons.stream().filter(PageText::lacksCompilingShare).toList(),
                 one -> "*" + one.topic().title + "*");
-        List<String> machines = distinct(comparisons, one -> one.fact("CPUs") + " CPUs (" + one.fact("CPU") + ")");
+        List<String> cpus = distinct(comparisons, one -> one.fact("CPUs"));
+        boolean oneMachine = distinct(comparisons, one -> one.fact("CPU")).size() == 1 && cpus.size() == 1;
         return "The results are from Stave " + enumerate(releases) + ", on "
-                + (machines.size() > 1 ? "different machines, with " : "") + enumerate(machines) + "."
+                + (oneMachine ? "a machine" : "different machines") + " with " + enumerate(cpus) + " CPUs."
                 + (unchecked.isEmpty()
                         ? ""
                         : " Those under " + enumerate(unchecked) + " were measured with the method of their release,"
@@ -190,6 +191,7 @@ final class PageText {
                 ./bench publish steady       # an additional part: gets during merges (needs root)
                 ./bench publish large-scans  # an additional part with 100 million keys
                 ./bench applications         # print the table of applications
+                ./bench first-minute         # print the table of the first minute, and draw its chart
                 ./bench report               # write the pages again from performance/results.json
                 ./bench                      # list the other commands, for more stores, workloads and sizes
                 ```

@@ -8,7 +8,6 @@ import io.stave.compare.result.Run;
 import io.stave.compare.work.Phase;
 import io.stave.compare.work.Results;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -77,13 +76,10 @@ public final class Report {
         String applications = applications(docs.resolve(PAGE));
         String summary = summary(!chart.isEmpty(), !timeChart.isEmpty(), applications);
         String details = details();
-        Path directory = Files.createDirectories(docs.resolve(DATA).getParent());
+        Files.createDirectories(docs.resolve(DATA).getParent());
         run.write(docs.resolve(DATA));
-        try (DirectoryStream<Path> charts = Files.newDirectoryStream(directory, "*.svg")) {
-            for (Path old : charts) {
-                Files.delete(old);
-            }
-        }
+        Files.deleteIfExists(docs.resolve(CHART));
+        Files.deleteIfExists(docs.resolve(TIME_CHART));
         Files.writeString(docs.resolve(PAGE), summary.strip() + "\n");
         Files.writeString(docs.resolve(RESULTS), details.strip() + "\n");
         if (!timeChart.isEmpty()) {
@@ -95,7 +91,7 @@ public final class Report {
         new Readme(featured, applications, docs).update(!chart.isEmpty());
     }
 
-    /** Returns the page's section with the table that {@code ./bench applications} prints, which is kept as it is. */
+    /** Returns the page's section with the tables that the benchmarks of applications print, which is kept as it is. */
     private static String applications(Path page) throws IOException {
         Matcher section = APPLICATIONS.matcher(Files.exists(page) ? Files.readString(page) : "");
         return section.find() ? section.group() : "";

@@ -32,14 +32,16 @@ final class TimeChart {
             "stroke=\"#6b7fe8\" stroke-dasharray=\"2 2\"",
             "stroke=\"#8b949e\"");
 
-    private final Comparison comparison;
-    private final List<String> peers;
-    private final StringBuilder body = new StringBuilder("""
+    static final String STYLE = """
             <style>
             g { fill: none; stroke-width: 1.75; stroke-linejoin: round }
             .end { text-anchor: end } .middle { text-anchor: middle }
             </style>
-            """);
+            """;
+
+    private final Comparison comparison;
+    private final List<String> peers;
+    private final StringBuilder body = new StringBuilder(STYLE);
 
     private TimeChart(Comparison comparison) {
         this.comparison = comparison;
@@ -106,8 +108,7 @@ final class TimeChart {
         for (double tick : ticks) {
             int at = (int) Math.round(y.applyAsDouble(tick));
             body.append(Chart.rule(LEFT, at, PLOT_WIDTH, 1));
-            String text = tick == 0 ? "0" : unit.text(tick).replaceFirst("\\.0+\\b", "");
-            body.append(Chart.label("note end", LEFT - 8, at + 4, text));
+            body.append(Chart.label("note end", LEFT - 8, at + 4, tickText(unit, tick)));
         }
         series.forEach((peer, values) -> {
             StringBuilder points = new StringBuilder();
@@ -119,7 +120,7 @@ final class TimeChart {
     }
 
     /** Returns round values that span the data: powers of ten for latencies, otherwise at most four steps from 0. */
-    private static double[] ticks(Unit unit, DoubleSummaryStatistics data) {
+    static double[] ticks(Unit unit, DoubleSummaryStatistics data) {
         double max = Math.max(data.getMax(), 2);
         if (unit == Unit.MICROS) {
             double first = Math.pow(10, Math.floor(Math.log10(Math.max(data.getMin(), 1))));
@@ -138,9 +139,18 @@ final class TimeChart {
                 .toArray();
     }
 
+    static String tickText(Unit unit, double tick) {
+        return tick == 0 ? "0" : unit.text(tick).replaceFirst("\\.0+\\b", "");
+    }
+
     private void line(String peer, String points) {
-        String stroke = STROKES.get(Math.min(peers.indexOf(peer), STROKES.size() - 1));
-        body.append(Chart.format("<g><polyline %s points=\"%s\"/></g>\n", stroke, points));
+        body.append(line(peers.indexOf(peer), points));
+    }
+
+    /** Draws the line of the store with this position in the legend. */
+    static String line(int store, String points) {
+        String stroke = STROKES.get(Math.min(store, STROKES.size() - 1));
+        return Chart.format("<g><polyline %s points=\"%s\"/></g>\n", stroke, points);
     }
 
     private Map<String, Spread> results(String figure) {

@@ -37,6 +37,18 @@ class ApplicationWorkloadsTest {
 
     @ParameterizedTest
     @EnumSource
+    void firstMinuteReadsThePreparedOrders(Engine engine) throws Exception {
+        FirstMinute.prepare(engine::open, directory, KEYS);
+        Map<String, Double> results =
+                FirstMinute.run(engine::open, directory, KEYS, 0).all();
+        assertEquals(
+                2 + FirstMinute.INTERVALS,
+                results.values().stream().filter(value -> value > 0).count());
+        assertThrows(WrongResultException.class, () -> FirstMinute.run(engine::open, directory, 2 * KEYS, 0));
+    }
+
+    @ParameterizedTest
+    @EnumSource
     void storesReturnTheSameResults(Engine engine) throws Exception {
         try (Database database = engine.open(directory)) {
             assertEquals(List.of(1L, 2L), List.of(database.increment(7), database.increment(7)));
