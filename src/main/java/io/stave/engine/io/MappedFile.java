@@ -14,8 +14,15 @@ public final class MappedFile implements ReadableFile {
 
     private final String name;
     private final Mapping mapping;
+    private final ColdReader cold;
 
     public MappedFile(String name, Mapping mapping) {
+        this(name, mapping, ColdReader.NEVER);
+    }
+
+    /** For reads whose neighbors are not needed. */
+    public MappedFile(String name, Mapping mapping, ColdReader cold) {
+        this.cold = cold;
         this.name = name;
         this.mapping = mapping;
     }
@@ -39,7 +46,9 @@ public final class MappedFile implements ReadableFile {
             return 0;
         }
         try {
-            MappedCopy.copy(bytes, (int) position, target, length);
+            if (!cold.read(mapping, target.slice(target.position(), length), (int) position)) {
+                MappedCopy.copy(bytes, (int) position, target, length);
+            }
         } catch (InternalError e) {
             throw new IOException(
                     name + ": the " + length + " bytes at offset " + position

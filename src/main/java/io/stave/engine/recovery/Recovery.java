@@ -142,7 +142,7 @@ public final class Recovery {
         KeydirLoad load = new KeydirLoad(
                 directory,
                 segment -> directory.open(SegmentNames.segment(segment.id())),
-                KeydirImage.map(directory),
+                KeydirImage.find(directory),
                 hash,
                 settings);
         try {
