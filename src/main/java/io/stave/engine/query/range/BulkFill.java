@@ -28,7 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BulkFill {
 
-    static final int MIN_MISSES = 32;
+    /** A program with fewer scans gains nothing. They also warm up the merge of runs, which a pass shares with them. */
+    static final int MIN_MISSES = 1024;
+
     private static final int FIRST_MULTIPLE = 32;
     private static final int MAX_SPACES = 16;
 

@@ -25,10 +25,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each seek appears to take half a millisecond. A scan's own fills cover a hundredth of the table at most. */
+/** Each seek appears to take half a millisecond. A scan's own fills cover a twentieth of the table at most. */
 class BulkFillTest {
 
-    private static final int KEYS = 60_000;
+    private static final int KEYS = 150_000;
 
     @TempDir
     Path path;
@@ -71,7 +71,7 @@ class BulkFillTest {
             scan(store, BulkFill.MIN_MISSES - 1);
             long ownFills = store.stats().rangeIndex().bytes();
 
-            scan(store, 3 * BulkFill.MIN_MISSES);
+            scan(store, BulkFill.MIN_MISSES);
             Background.await(() -> {
                 int key = random.nextInt(2 * KEYS);
                 if (expected.add(key)) {
@@ -80,7 +80,7 @@ class BulkFillTest {
                     expected.remove(key);
                     table(store).delete(key);
                 }
-                return store.stats().rangeIndex().bytes() > 50 * Math.max(ownFills, 5000);
+                return store.stats().rangeIndex().bytes() > 5 * ownFills;
             });
 
             List<Integer> found = new ArrayList<>();
@@ -91,9 +91,9 @@ class BulkFillTest {
 
     @Test
     void passStopsBelowTheLimit() throws IOException {
-        long limit = 256 << 10;
+        long limit = 1 << 20;
         try (Stave store = open(limit)) {
-            scan(store, 3 * BulkFill.MIN_MISSES);
+            scan(store, 2 * BulkFill.MIN_MISSES);
             Background.await(() -> store.stats().rangeIndex().bytes() > limit / 4 * 3);
             scan(store, 100);
             assertTrue(store.stats().rangeIndex().bytes() <= limit);
