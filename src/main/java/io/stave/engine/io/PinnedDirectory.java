@@ -98,8 +98,7 @@ final class PinnedDirectory implements Closeable {
 
     private static boolean shows(Path descriptor, long position) throws IOException {
         Path info = POSITIONS.resolve(descriptor.getFileName());
-        return Files.exists(info)
-                && Files.readAllLines(info).stream().anyMatch(line -> line.matches("pos:\\s*" + position));
+        return Files.exists(info) && Files.readAllLines(info).contains("pos:\t" + position);
     }
 
     Path path() {

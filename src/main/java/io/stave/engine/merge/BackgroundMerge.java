@@ -145,6 +145,9 @@ public final class BackgroundMerge {
 
     /** Wakes the worker if there is already something to merge. */
     public void start() {
+        if (store.segments().list().isEmpty()) {
+            return;
+        }
         try {
             if (isDue()
                     || (policy.isAutomatic()
@@ -161,6 +164,7 @@ public final class BackgroundMerge {
     /** Whether there is garbage to reclaim. The keydir must be loaded. Thread-safe. */
     boolean isDue() throws IOException {
         return policy.isAutomatic()
+                && !store.segments().list().isEmpty() // spares a new store the loading of the planner
                 && !inputs.forGarbage(policy, store.space().mergeRoom(), id -> null)
                         .isEmpty();
     }
