@@ -34,6 +34,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -78,6 +79,7 @@ class ReleasedStoresTest {
         List<Path> segments = files(".seg");
         assertTrue(anyIsCompressedWithDictionary(segments));
         assertFalse(files(".blob").isEmpty());
+        assertEquals(sample.since("0.8.0") && end.equals("closed"), Files.exists(directory.resolve("SUMMARY")));
         SortedMap<String, Write> expected = SampleStore.contents(NOW);
         assertTrue(expected.size() < SampleStore.contents(WRITTEN).size(), "some keys have expired");
         try (ReadOnlyStave reader = Stave.openReadOnly(directory, SampleStore.options(WRITTEN))) {
@@ -141,6 +143,19 @@ class ReleasedStoresTest {
         }
         assertEquals(List.copyOf(expected.keySet()), scanned);
         SampleTuples.of(sample).forEach(tuples -> assertHolds(tuples, store));
+        if (sample.since("0.8.0")) {
+            TypedReader<Integer, String> numbers = store.space("dropped").typed(Codec.INTEGER, Codec.STRING);
+            assertEquals(
+                    IntStream.range(SampleStore.FIRST_NUMBER, SampleStore.END_OF_NUMBERS)
+                            .boxed()
+                            .toList(),
+                    numbers.range(null, null).first(1000).stream()
+                            .map(TypedEntry::key)
+                            .toList());
+            assertEquals(
+                    SampleStore.END_OF_NUMBERS - SampleStore.FIRST_NUMBER,
+                    numbers.range(null, null).count());
+        }
     }
 
     /** Lookups test the encoding of the keys; the scan tests their decoding and order. */

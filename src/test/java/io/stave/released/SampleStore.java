@@ -3,11 +3,14 @@ package io.stave.released;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.stave.Batch;
+import io.stave.Codec;
 import io.stave.Compression;
 import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
+import io.stave.Snapshot;
 import io.stave.Stave;
+import io.stave.TypedStave;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
@@ -43,6 +46,11 @@ record SampleStore(String release) {
 
     /** The key of the last write, which has no sync marker after it in a killed store. */
     static final String LAST = "last";
+
+    /** The numbers that remain in the table of {@link #numbers}: the first is inclusive, and the second exclusive. */
+    static final int FIRST_NUMBER = 1600;
+
+    static final int END_OF_NUMBERS = 1700;
 
     private static final int BLOB_THRESHOLD = 2048;
 
@@ -132,6 +140,12 @@ record SampleStore(String release) {
                 : Stave.open(directory, options);
         writeEach(store, writes(0));
         SampleTuples.of(this).forEach(tuples -> tuples.write(store));
+        if (since("0.8.0")) {
+            for (int number = 0; number < END_OF_NUMBERS + 100; number++) {
+                numbers(store).put(number, "");
+            }
+            numbers(store).dropRange(null, 100); // the merge finishes this drop
+        }
         writeEach(store, writes(1));
         if (store.merge().isEmpty()) {
             throw new IllegalStateException("nothing was merged");
@@ -142,12 +156,33 @@ record SampleStore(String release) {
             StoreInternals.saveTables(store, table -> !kill || table < 32);
         }
         writeBatch(store, writes(3));
+        if (since("0.8.0")) {
+            leaveDropAndSummary(store);
+        }
         store.sync();
         store.put(bytes(LAST), bytes(release));
         if (kill) {
             Runtime.getRuntime().halt(137);
         }
         store.close();
+    }
+
+    static TypedStave<Integer, String> numbers(Stave store) {
+        return store.space("dropped").typed(Codec.INTEGER, Codec.STRING);
+    }
+
+    /** Leaves an unfinished drop, and a count and a long run of deleted keys for the close to save. */
+    private static void leaveDropAndSummary(Stave store) {
+        for (int number = 100; number < FIRST_NUMBER; number++) {
+            numbers(store).delete(number);
+        }
+        Snapshot unused = store.snapshot(); // postpones the drop's work until the process ends
+        numbers(store).dropRange(END_OF_NUMBERS, null);
+        if (numbers(store).range(null, null).first().key() != FIRST_NUMBER
+                || numbers(store).size() != END_OF_NUMBERS - FIRST_NUMBER
+                || store.stats().unfinishedDrops() != 1) {
+            throw new IllegalStateException("the table of numbers is not as expected");
+        }
     }
 
     private static void writeEach(Stave store, List<Write> writes) {
