@@ -6,11 +6,11 @@ import io.stave.compare.application.ApplicationChild.Job;
 import io.stave.compare.application.Engine;
 import io.stave.compare.report.ApplicationTable;
 import io.stave.compare.report.FirstMinuteReport;
+import io.stave.compare.report.Rounds;
 import io.stave.compare.result.Measurement.Status;
+import io.stave.compare.work.CacheWarmer;
 import io.stave.compare.work.Directories;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,9 +18,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * {@code ./bench applications} and {@code ./bench first-minute}: typical application workloads on Stave and SQLite.
- * Each round runs each store in a fresh JVM ({@link ApplicationChild}), and the stores alternate in going first. Prints
- * a Markdown table of medians.
+ * {@code ./bench applications}, {@code first-minute} and {@code replica}: typical application workloads on Stave and
+ * another store. Each round runs each store in a fresh JVM ({@link ApplicationChild}), and the stores alternate in
+ * going first. Prints a Markdown table of medians.
  */
 final class ApplicationBench {
     private static final String HEAP = "512m";
@@ -37,8 +37,16 @@ final class ApplicationBench {
 
     static void run(Arguments arguments) throws Exception {
         ApplicationBench bench = create(arguments);
-        for (long keys : arguments.keys()) {
-            System.out.print(bench.compare(Math.toIntExact(keys)));
+        for (int keys : bench.sizes()) {
+            System.out.print(
+                    ApplicationTable.applications(keys, bench.compare(Job.ALL_WORKLOADS, Engine.SQLITE, keys)));
+        }
+    }
+
+    static void runReplica(Arguments arguments) throws Exception {
+        ApplicationBench bench = create(arguments);
+        for (int keys : bench.sizes()) {
+            System.out.print(ApplicationTable.replica(keys, bench.compare(Job.REPLICA, Engine.ROCKSDB, keys)));
         }
     }
 
@@ -76,41 +84,37 @@ final class ApplicationBench {
         Directories.deleteQuietly(directory);
     }
 
-    private String compare(int keys) throws IOException, InterruptedException {
-        ApplicationTable table = new ApplicationTable(keys);
-        for (Engine engine : rounds()) {
+    private List<Integer> sizes() {
+        return arguments.keys().stream().map(Math::toIntExact).toList();
+    }
+
+    private Rounds compare(Job job, Engine other, int keys) throws IOException, InterruptedException {
+        Rounds rounds = new Rounds(other);
+        for (Engine engine : turns(other)) {
             Path stores = Files.createDirectory(directory.resolve("stores"));
-            table.add(engine, measure(Job.ALL_WORKLOADS, engine, stores, keys));
+            rounds.add(engine, measure(job, engine, stores, keys));
             Directories.delete(stores);
         }
-        return table.markdown();
+        return rounds;
     }
 
     private FirstMinuteReport firstMinute(int keys) throws IOException, InterruptedException {
-        for (Engine engine : Engine.values()) {
+        Rounds rounds = new Rounds(Engine.SQLITE);
+        for (Engine engine : rounds.engines()) {
             measure(Job.PREPARE_FIRST_MINUTE, engine, directory.resolve(engine.name()), keys);
         }
-        FirstMinuteReport report = new FirstMinuteReport(keys, arguments.seconds());
-        for (Engine engine : rounds()) {
+        for (Engine engine : turns(Engine.SQLITE)) {
             Path store = directory.resolve(engine.name());
-            readIntoPageCache(store);
-            report.add(engine, measure(Job.FIRST_MINUTE, engine, store, keys));
+            CacheWarmer.files(store);
+            rounds.add(engine, measure(Job.FIRST_MINUTE, engine, store, keys));
         }
-        return report;
+        return new FirstMinuteReport(keys, arguments.seconds(), rounds);
     }
 
-    private static void readIntoPageCache(Path store) throws IOException {
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(store)) {
-            for (Path file : files) {
-                Files.copy(file, OutputStream.nullOutputStream());
-            }
-        }
-    }
-
-    private List<Engine> rounds() {
+    private List<Engine> turns(Engine other) {
         List<Engine> turns = new ArrayList<>();
         for (int round = 1; round <= arguments.rounds(); round++) {
-            turns.addAll(round % 2 == 1 ? List.of(Engine.STAVE, Engine.SQLITE) : List.of(Engine.SQLITE, Engine.STAVE));
+            turns.addAll(round % 2 == 1 ? List.of(Engine.STAVE, other) : List.of(other, Engine.STAVE));
         }
         return turns;
     }

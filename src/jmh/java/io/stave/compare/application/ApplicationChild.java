@@ -14,7 +14,8 @@ public final class ApplicationChild {
     public enum Job {
         ALL_WORKLOADS,
         PREPARE_FIRST_MINUTE,
-        FIRST_MINUTE
+        FIRST_MINUTE,
+        REPLICA
     }
 
     private ApplicationChild() {}
@@ -29,7 +30,8 @@ public final class ApplicationChild {
     public static void main(String[] args) {
         Signals.own();
         try {
-            ApplicationWorkloads.Opener opener = Engine.valueOf(args[1])::open;
+            Engine engine = Engine.valueOf(args[1]);
+            ApplicationWorkloads.Opener opener = engine::open;
             Path directory = Path.of(args[2]);
             int keys = Integer.parseInt(args[3]);
             double seconds = Double.parseDouble(args[4]);
@@ -38,6 +40,7 @@ public final class ApplicationChild {
                         case ALL_WORKLOADS -> ApplicationWorkloads.run(opener, directory, keys, seconds);
                         case PREPARE_FIRST_MINUTE -> FirstMinute.prepare(opener, directory, keys);
                         case FIRST_MINUTE -> FirstMinute.run(opener, directory, keys, seconds);
+                        case REPLICA -> ReplicaWorkloads.run(engine, directory, keys, seconds);
                     };
             Signals.say(Signals.RESULT + Json.write(results.all(), false));
         } catch (Throwable e) {

@@ -51,4 +51,9 @@ public enum ApplicationMetric {
     public String compilingShare() {
         return name() + "." + Results.COMPILING_SHARE;
     }
+
+    /** {@return the name of the {@link Results#WARM_UP_SECONDS} that accompany a rate} */
+    public String warmUp() {
+        return name() + "." + Results.WARM_UP_SECONDS;
+    }
 }

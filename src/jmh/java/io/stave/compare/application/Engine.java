@@ -6,7 +6,8 @@ import java.nio.file.Path;
 /** The stores that the application workloads compare. */
 public enum Engine {
     STAVE("Stave"),
-    SQLITE("SQLite");
+    SQLITE("SQLite"),
+    ROCKSDB("RocksDB");
 
     private final String title;
 
@@ -24,6 +25,17 @@ public enum Engine {
         return switch (this) {
             case STAVE -> new StaveDatabase(directory);
             case SQLITE -> new SqliteDatabase(directory);
+            case ROCKSDB -> throw new IllegalArgumentException("RocksDB runs only the workloads of a replica");
+        };
+    }
+
+    /** Like {@link #open}. */
+    Replica openReplica(Path directory) throws Exception {
+        Files.createDirectories(directory);
+        return switch (this) {
+            case STAVE -> new StaveReplica(directory);
+            case ROCKSDB -> new RocksReplica(directory);
+            case SQLITE -> throw new IllegalArgumentException("SQLite has no drops or checkpoints");
         };
     }
 }

@@ -98,5 +98,6 @@ final class Recorder {
     private void setRate(ApplicationMetric metric, Map<String, Double> measured, double shareOfOperations) {
         set(metric, measured.get(Results.RATE) * shareOfOperations);
         results.set(metric.compilingShare(), measured.get(Results.COMPILING_SHARE));
+        results.set(metric.warmUp(), measured.get(Results.WARM_UP_SECONDS));
     }
 }

@@ -2,60 +2,47 @@ package io.stave.compare.report;
 
 import io.stave.compare.application.ApplicationMetric;
 import io.stave.compare.application.Engine;
-import io.stave.compare.result.Spread;
-import java.util.ArrayList;
-import java.util.EnumMap;
-import java.util.List;
-import java.util.Map;
+import io.stave.compare.application.ReplicaWorkloads;
 
-/** Collects the rounds of {@code ./bench applications}, and formats them like the tables of a {@link Comparison}. */
+/** The tables of {@code ./bench applications} and {@code ./bench replica}. */
 public final class ApplicationTable {
-    private final int keys;
-    private final Map<Engine, List<Map<String, Double>>> rounds = new EnumMap<>(Engine.class);
 
-    /** Creates an empty table for the given number of orders and counters. */
-    public ApplicationTable(int keys) {
-        this.keys = keys;
-    }
+    private ApplicationTable() {}
 
-    /** Adds one round of one store. */
-    public void add(Engine engine, Map<String, Double> results) {
-        rounds.computeIfAbsent(engine, unused -> new ArrayList<>()).add(results);
-    }
-
-    /** {@return the table and its legend} Both stores need at least one round. */
-    public String markdown() {
+    /** {@return the comparison with SQLite} */
+    public static String applications(int keys, Rounds rounds) {
         StringBuilder table = new StringBuilder("\n");
-        table.append(Text.row(Text.count(keys) + " orders and counters", Engine.STAVE.title(), Engine.SQLITE.title()));
-        table.append("|---|--:|--:|\n");
+        table.append(Text.row(
+                Text.count(keys) + " orders and counters",
+                Engine.STAVE.title(),
+                Engine.SQLITE.title(),
+                "Stave's warm-up"));
+        table.append("|---|--:|--:|--:|\n");
         for (ApplicationMetric metric : ApplicationMetric.values()) {
-            table.append(row(metric));
+            Unit unit = unit(metric);
+            String warmUp = unit == Unit.RATE
+                    ? Math.round(rounds.spread(Engine.STAVE, metric.warmUp()).median()) + " s"
+                    : "";
+            table.append(Text.row(
+                    metric.title(),
+                    rounds.cell(Engine.STAVE, metric.name(), unit),
+                    rounds.otherCell(metric.name(), unit),
+                    warmUp));
         }
-        return table + "\n"
-                + Text.paragraph("Each result is the median of its rounds, with minimum and maximum in parentheses."
-                        + " The ratio says how many times better Stave's result is; **bold** results are better than"
-                        + " Stave's. " + Comparison.UNSETTLED + " marks a rate during which the JIT compiler was still"
-                        + " busy for more than " + Unit.SHARE.text(Comparison.MAX_COMPILING_SHARE) + " of the time.");
+        return table.toString();
     }
 
-    private String row(ApplicationMetric metric) {
-        double ratio = unit(metric)
-                .advantage(
-                        spread(Engine.STAVE, metric.name()).median(),
-                        spread(Engine.SQLITE, metric.name()).median());
-        String sqlite = cell(Engine.SQLITE, metric) + ", " + Text.times(ratio);
-        return Text.row(metric.title(), cell(Engine.STAVE, metric), ratio < 1 ? "**" + sqlite + "**" : sqlite);
-    }
-
-    private String cell(Engine engine, ApplicationMetric metric) {
-        boolean unsettled = unit(metric) == Unit.RATE
-                && spread(engine, metric.compilingShare()).median() > Comparison.MAX_COMPILING_SHARE;
-        return unit(metric).text(spread(engine, metric.name())) + (unsettled ? " " + Comparison.UNSETTLED : "");
-    }
-
-    private Spread spread(Engine engine, String result) {
-        return Spread.of(
-                rounds.get(engine).stream().map(round -> round.get(result)).toList());
+    /** {@return the comparison with RocksDB} */
+    public static String replica(int keys, Rounds rounds) {
+        return rounds.heading(Text.count(keys) + " entries")
+                + rounds.row("Append to the log, with truncations", ReplicaWorkloads.APPEND, Unit.RATE)
+                + rounds.row("Truncate the log", ReplicaWorkloads.TRUNCATE, Unit.SECONDS)
+                + rounds.row("Peak disk use of the log", ReplicaWorkloads.PEAK_DISK, Unit.BYTES)
+                + rounds.row("Checkpoint of the state", ReplicaWorkloads.CHECKPOINT, Unit.SECONDS)
+                + rounds.row("New bytes in checkpoints, per byte written", ReplicaWorkloads.UPLOAD, Unit.NUMBER)
+                + rounds.row("Drop the state", ReplicaWorkloads.DROP, Unit.SECONDS)
+                + rounds.row("The next scan", ReplicaWorkloads.NEXT_SCAN, Unit.SECONDS)
+                + rounds.row("Until three quarters of the space are free", ReplicaWorkloads.FREED, Unit.SECONDS);
     }
 
     private static Unit unit(ApplicationMetric metric) {

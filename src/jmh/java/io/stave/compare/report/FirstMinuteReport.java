@@ -2,18 +2,12 @@ package io.stave.compare.report;
 
 import io.stave.compare.application.Engine;
 import io.stave.compare.application.FirstMinute;
-import io.stave.compare.result.Spread;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.EnumMap;
-import java.util.List;
-import java.util.Map;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
-/** Collects the rounds of {@code ./bench first-minute}, for a table and a line chart of their medians. */
+/** The table and the line chart of {@code ./bench first-minute}. */
 public final class FirstMinuteReport {
     private static final String CHART = "performance/first-minute.svg";
     private static final int WIDTH = 760;
@@ -25,26 +19,20 @@ public final class FirstMinuteReport {
 
     private final int keys;
     private final double seconds;
-    private final Map<Engine, List<Map<String, Double>>> rounds = new EnumMap<>(Engine.class);
+    private final Rounds rounds;
 
-    /** Creates an empty report for the given number of orders, and length of an interval. */
-    public FirstMinuteReport(int keys, double seconds) {
+    /** {@code keys} is the number of orders, and {@code seconds} the length of an interval. */
+    public FirstMinuteReport(int keys, double seconds, Rounds rounds) {
         this.keys = keys;
         this.seconds = seconds;
+        this.rounds = rounds;
     }
 
-    /** Adds one round of one store. */
-    public void add(Engine engine, Map<String, Double> results) {
-        rounds.computeIfAbsent(engine, unused -> new ArrayList<>()).add(results);
-    }
-
-    /** {@return the table} Both stores need at least one round. */
+    /** {@return the table} */
     public String markdown() {
-        return "\n"
-                + Text.row(Text.count(keys) + " orders, in a fresh JVM", Engine.STAVE.title(), Engine.SQLITE.title())
-                + "|---|--:|--:|\n"
-                + row("Open and read the first page", FirstMinute.OPEN, Unit.SECONDS)
-                + row("Count the orders", FirstMinute.COUNT, Unit.SECONDS)
+        return rounds.heading(Text.count(keys) + " orders, in a fresh JVM")
+                + rounds.row("Open and read the first page", FirstMinute.OPEN, Unit.SECONDS)
+                + rounds.row("Count the orders", FirstMinute.COUNT, Unit.SECONDS)
                 + pages(0)
                 + pages(INTERVALS_PER_LABEL - 1)
                 + pages(FirstMinute.INTERVALS - 1);
@@ -52,24 +40,11 @@ public final class FirstMinuteReport {
 
     private String pages(int interval) {
         String title = "Read a page, from " + time(interval) + " to " + time(interval + 1);
-        return row(title, FirstMinute.rate(interval), Unit.RATE);
+        return rounds.row(title, FirstMinute.rate(interval), Unit.RATE);
     }
 
     private String time(int intervals) {
         return Math.round(intervals * seconds) + " s";
-    }
-
-    private String row(String title, String result, Unit unit) {
-        Spread stave = spread(Engine.STAVE, result);
-        Spread sqlite = spread(Engine.SQLITE, result);
-        double ratio = unit.advantage(stave.median(), sqlite.median());
-        String other = unit.text(sqlite) + ", " + Text.times(ratio);
-        return Text.row(title, unit.text(stave), ratio < 1 ? "**" + other + "**" : other);
-    }
-
-    private Spread spread(Engine engine, String result) {
-        return Spread.of(
-                rounds.get(engine).stream().map(round -> round.get(result)).toList());
     }
 
     /** Writes the chart into a documentation directory, and returns its file. */
@@ -81,7 +56,7 @@ public final class FirstMinuteReport {
     private String chart() {
         double[] ticks = TimeChart.ticks(
                 Unit.RATE,
-                Stream.of(Engine.values())
+                rounds.engines().stream()
                         .flatMapToDouble(engine ->
                                 IntStream.range(0, FirstMinute.INTERVALS).mapToDouble(i -> rate(engine, i)))
                         .summaryStatistics());
@@ -96,7 +71,7 @@ public final class FirstMinuteReport {
         for (int interval = 0; interval <= FirstMinute.INTERVALS; interval += INTERVALS_PER_LABEL) {
             body.append(Chart.label("note middle", x(interval), BOTTOM + 18, time(interval)));
         }
-        for (Engine engine : Engine.values()) {
+        for (Engine engine : rounds.engines()) {
             StringBuilder points = new StringBuilder();
             for (int i = 0; i < FirstMinute.INTERVALS; i++) {
                 points.append(Chart.format("%d,%.1f ", x(i + 0.5), y(rate(engine, i), max)));
@@ -110,7 +85,7 @@ public final class FirstMinuteReport {
     }
 
     private double rate(Engine engine, int interval) {
-        return spread(engine, FirstMinute.rate(interval)).median();
+        return rounds.spread(engine, FirstMinute.rate(interval)).median();
     }
 
     private static int x(double intervals) {

@@ -8,8 +8,10 @@ import io.stave.compare.work.Results;
 import io.stave.compare.work.Workload;
 import io.stave.compare.work.Workloads;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -70,7 +72,23 @@ record Metric(Workload work, String subject, WriteMethod way, String figure, Str
         for (PhasedWorkload work : PhasedWorkload.ALL) {
             work.phases().forEach(phase -> all.addAll(of(work, phase)));
         }
+        all.addAll(warmUps(all));
         return List.copyOf(all);
+    }
+
+    /** One for each workload with a rate on the summary page. The phases of a workload warm up together. */
+    private static List<Metric> warmUps(List<Metric> metrics) {
+        Map<Workload, Metric> warmUps = new LinkedHashMap<>();
+        for (Metric rate : metrics) {
+            if (rate.kind == Kind.HEADLINE && rate.unit == Unit.RATE) {
+                boolean shared = rate.work instanceof PhasedWorkload phased
+                        && phased.phases().size() > 1;
+                String label = shared ? "warm-up, with the other phases" : "warm-up";
+                warmUps.putIfAbsent(
+                        rate.work, rate.with(Results.WARM_UP_SECONDS, label, Unit.PLAIN_SECONDS, Kind.CONTEXT));
+            }
+        }
+        return List.copyOf(warmUps.values());
     }
 
     private static List<Metric> of(String group, Metric base) {

@@ -175,8 +175,8 @@ final class PageText {
                                 + " within minutes, as the ranges show. Background threads share the CPUs with the workload."
                                 + " These benchmarks do not cover slow disks or weeks of operation.")
                 + paragraph(
-                        "On these CPUs, a JVM needs 10 to 20 seconds of load to compile Stave's write path, and timing"
-                                + " starts after that. Code that runs once per segment or merge is compiled over the"
+                        "On these CPUs, a JVM needs 10 to 50 seconds of load to compile Stave's write path, and timing"
+                                + " starts after that; [RESULTS.md](performance/RESULTS.md) has each warm-up. Code that runs once per segment or merge is compiled over the"
                                 + " following minutes. That is why some write rates are marked: the compiler's work"
                                 + " counts against Stave there.");
     }
@@ -192,6 +192,7 @@ final class PageText {
                 ./bench publish large-scans  # an additional part with 100 million keys
                 ./bench applications         # print the table of applications
                 ./bench first-minute         # print the table of the first minute, and draw its chart
+                ./bench replica              # print the table of truncations, checkpoints and drops
                 ./bench report               # write the pages again from performance/results.json
                 ./bench                      # list the other commands, for more stores, workloads and sizes
                 ```

@@ -15,7 +15,7 @@ import java.util.concurrent.Future;
  * Reads every key once before timing starts, to warm the page cache and the peer's own cache, which is empty in a new
  * process. It has a time limit, or a slow peer with many keys would never start.
  */
-final class CacheWarmer {
+public final class CacheWarmer {
     /** The time limit, as a multiple of a timed workload's duration. */
     private static final double LIMIT = 10;
 
@@ -40,7 +40,7 @@ final class CacheWarmer {
     }
 
     /** Reads a store's files into the page cache, for stores with too many keys to read each. */
-    static void files(Path directory) throws IOException {
+    public static void files(Path directory) throws IOException {
         ByteBuffer buffer = ByteBuffer.allocateDirect(1 << 20);
         for (Path file : Directories.files(directory)) {
             // Closing a descriptor of the lock file would release the store's lock.

@@ -26,7 +26,7 @@ class ApplicationWorkloadsTest {
     Path directory;
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = {"STAVE", "SQLITE"})
     void everyWorkloadPassesItsChecksAndReportsAResult(Engine engine) throws Exception {
         Map<String, Double> results =
                 ApplicationWorkloads.run(engine::open, directory, KEYS, 0).all();
@@ -36,7 +36,15 @@ class ApplicationWorkloadsTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = {"STAVE", "ROCKSDB"})
+    void replicaPassesItsChecksAndReportsEveryResult(Engine engine) throws Exception {
+        Map<String, Double> results =
+                ReplicaWorkloads.run(engine, directory, KEYS, 0).all();
+        assertEquals(8, results.values().stream().filter(value -> value > 0).count(), results.toString());
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"STAVE", "SQLITE"})
     void firstMinuteReadsThePreparedOrders(Engine engine) throws Exception {
         FirstMinute.prepare(engine::open, directory, KEYS);
         Map<String, Double> results =
@@ -48,7 +56,7 @@ class ApplicationWorkloadsTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = {"STAVE", "SQLITE"})
     void storesReturnTheSameResults(Engine engine) throws Exception {
         try (Database database = engine.open(directory)) {
             assertEquals(List.of(1L, 2L), List.of(database.increment(7), database.increment(7)));

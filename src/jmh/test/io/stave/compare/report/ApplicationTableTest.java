@@ -12,13 +12,13 @@ import org.junit.jupiter.api.Test;
 class ApplicationTableTest {
     @Test
     void ratiosFollowTheUnitAndWinsOfSqliteAreBold() {
-        ApplicationTable table = new ApplicationTable(1_000_000);
+        Rounds rounds = new Rounds(Engine.SQLITE);
         for (double value : new double[] {9, 3, 4}) {
-            table.add(Engine.STAVE, round(value, 0.5));
-            table.add(Engine.SQLITE, round(2, 0));
+            rounds.add(Engine.STAVE, round(value, 0.5));
+            rounds.add(Engine.SQLITE, round(2, 0));
         }
-        String text = table.markdown();
-        assertTrue(text.contains("index entry | 4.00/s (3.00–9.00) † | 2.00/s, 2.0× |"), text);
+        String text = ApplicationTable.applications(1_000_000, rounds);
+        assertTrue(text.contains("index entry | 4.00/s (3.00–9.00) † | 2.00/s, 2.0× | 8 s |"), text);
         assertTrue(text.contains("and close | 4.00 s (3.00–9.00) | **2.00 s, 0.50×** |"), text);
     }
 
@@ -26,7 +26,10 @@ class ApplicationTableTest {
         Map<String, Double> results = new HashMap<>();
         for (ApplicationMetric metric : ApplicationMetric.values()) {
             results.put(metric.name(), value);
-            results.put(metric.compilingShare(), compilingShare);
+            if (metric.kind() == ApplicationMetric.Kind.RATE) {
+                results.put(metric.compilingShare(), compilingShare);
+                results.put(metric.warmUp(), 2 * value);
+            }
         }
         return results;
     }

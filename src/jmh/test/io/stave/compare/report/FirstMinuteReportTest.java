@@ -17,9 +17,10 @@ import org.junit.jupiter.api.io.TempDir;
 class FirstMinuteReportTest {
     @Test
     void tableAndChartShowARateThatOvertakesAConstantOne(@TempDir Path docs) throws IOException {
-        FirstMinuteReport report = new FirstMinuteReport(1_000_000, 2);
-        report.add(Engine.STAVE, round(interval -> interval == 0 ? 10_000 : 40_000));
-        report.add(Engine.SQLITE, round(interval -> 20_000));
+        Rounds rounds = new Rounds(Engine.SQLITE);
+        rounds.add(Engine.STAVE, round(interval -> interval == 0 ? 10_000 : 40_000));
+        rounds.add(Engine.SQLITE, round(interval -> 20_000));
+        FirstMinuteReport report = new FirstMinuteReport(1_000_000, 2, rounds);
 
         String table = report.markdown();
         assertTrue(table.contains("from 0 s to 2 s | 10.0 k/s | **20.0 k/s, 0.50×** |"), table);

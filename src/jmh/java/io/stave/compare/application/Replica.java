@@ -1,0 +1,30 @@
+package io.stave.compare.application;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+
+/** The storage of a replicated service, for its log or its state. Keys are numbers. */
+interface Replica extends AutoCloseable {
+
+    /** Writes one batch, without waiting for an fsync. */
+    void put(long[] keys, byte[] value) throws Exception;
+
+    /** Durably deletes the keys from {@code from}, inclusive, to {@code to}, exclusive. */
+    void drop(long from, long to) throws Exception;
+
+    /** Returns the lowest key, which must exist. */
+    long first() throws Exception;
+
+    /** Creates a hard-linked copy in a new directory. */
+    void checkpoint(Path target) throws Exception;
+
+    /** Moves what is only in memory or a write-ahead log into the store's regular files. */
+    void flush() throws Exception;
+
+    @Override
+    void close();
+
+    static byte[] key(long number) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(number).array();
+    }
+}

@@ -1,0 +1,72 @@
+package io.stave.compare.application;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import org.rocksdb.Checkpoint;
+import org.rocksdb.CompressionType;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.WriteBatch;
+import org.rocksdb.WriteOptions;
+
+/** Has the default options, but no compression, since the values of a batch are alike. */
+final class RocksReplica implements Replica {
+    private final Options options =
+            new Options().setCreateIfMissing(true).setCompressionType(CompressionType.NO_COMPRESSION);
+    private final WriteOptions unsynced = new WriteOptions();
+    private final WriteOptions durable = new WriteOptions().setSync(true);
+    private final RocksDB db;
+
+    RocksReplica(Path directory) throws RocksDBException {
+        db = RocksDB.open(options, directory.toString());
+    }
+
+    @Override
+    public void put(long[] keys, byte[] value) throws RocksDBException {
+        try (WriteBatch batch = new WriteBatch()) {
+            for (long key : keys) {
+                batch.put(Replica.key(key), value);
+            }
+            db.write(unsynced, batch);
+        }
+    }
+
+    @Override
+    public void drop(long from, long to) throws RocksDBException {
+        db.deleteRange(durable, Replica.key(from), Replica.key(to));
+    }
+
+    @Override
+    public long first() throws RocksDBException {
+        try (RocksIterator iterator = db.newIterator()) {
+            iterator.seekToFirst();
+            iterator.status();
+            return ByteBuffer.wrap(iterator.key()).getLong();
+        }
+    }
+
+    @Override
+    public void checkpoint(Path target) throws RocksDBException {
+        try (Checkpoint checkpoint = Checkpoint.create(db)) {
+            checkpoint.createCheckpoint(target.toString());
+        }
+    }
+
+    @Override
+    public void flush() throws RocksDBException {
+        try (FlushOptions waiting = new FlushOptions()) {
+            db.flush(waiting);
+        }
+    }
+
+    @Override
+    public void close() {
+        db.close();
+        durable.close();
+        unsynced.close();
+        options.close();
+    }
+}

@@ -1,0 +1,53 @@
+package io.stave.compare.application;
+
+import io.stave.Batch;
+import io.stave.CheckpointOptions;
+import io.stave.Durability;
+import io.stave.Options;
+import io.stave.Stave;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+
+/** Uses the calls that ROCKSDB.md recommends. */
+final class StaveReplica implements Replica {
+    private final Stave store;
+
+    StaveReplica(Path directory) {
+        store = Stave.open(directory, Options.defaults().durability(Durability.OS));
+    }
+
+    @Override
+    public void put(long[] keys, byte[] value) {
+        Batch batch = new Batch();
+        for (long key : keys) {
+            batch.put(Replica.key(key), value);
+        }
+        store.apply(batch);
+    }
+
+    @Override
+    public void drop(long from, long to) {
+        store.dropRange(Replica.key(from), Replica.key(to));
+        store.sync();
+    }
+
+    @Override
+    public long first() {
+        return ByteBuffer.wrap(store.range(null, null).first().key()).getLong();
+    }
+
+    @Override
+    public void checkpoint(Path target) {
+        store.checkpoint(target, CheckpointOptions.defaults().verify(false));
+    }
+
+    @Override
+    public void flush() {
+        store.sync();
+    }
+
+    @Override
+    public void close() {
+        store.close();
+    }
+}
