@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An open with a keydir image rebuilds missing hints at once, and reads the others only after its first minute. */
+/** An open with a keydir image rebuilds missing hints at once, and verifies the rest after its first minute. */
 @ExtendWith(QuietLog.class)
 class HintCheckTest {
 

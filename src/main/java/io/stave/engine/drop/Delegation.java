@@ -55,6 +55,9 @@ final class Delegation {
     /** Returns an older drop in which this one begins, and which is working or has ended, or null. */
     @Nullable
     Drop older(Drop drop, List<Drop> unfinished, Predicate<Drop> working) {
+        if (isInherited(drop)) {
+            return null;
+        }
         Drop newest = null;
         for (Drop other : ended) {
             newest = isBetter(other, newest, drop) ? other : newest;
@@ -62,7 +65,7 @@ final class Delegation {
         for (Drop other : unfinished) {
             newest = isBetter(other, newest, drop) && working.test(other) ? other : newest;
         }
-        return isInherited(drop) ? null : newest;
+        return newest;
     }
 
     private static boolean isBetter(Drop other, @Nullable Drop best, Drop drop) {

@@ -42,7 +42,9 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   published ──silent and large──▶ release the keys ──▶ merges delete dead segments
  *       │                                                    │
- *       └───────────────▶ write tombstones for the rest ◀────┘ ──▶ write the end
+ *       ├───────────────▶ write tombstones for the rest ◀────┘ ──▶ write the end
+ *       │                                                               ▲
+ *       └──a newer drop covers it──▶ await the end of that delegate ────┘
  * </pre>
  *
  * <p>Tombstones give a change feed its deletes, and need no memory afterwards. But they take time and disk space, which
@@ -81,6 +83,7 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
         Phase phase;
         Bounds rest;
 
+        /** See {@link Delegation}: a newer one in {@link Phase#AWAIT_DELEGATE}, and otherwise an older one. */
         @Nullable
         Drop delegate;
 

@@ -10,6 +10,8 @@ import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.TestSegments;
 import io.stave.engine.support.LogFile;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests the length of new segments: at most the configured length, and small relative to the store and the volume. */
@@ -65,6 +67,27 @@ class SegmentSizingTest {
         SegmentSizing tight =
                 new SegmentSizing(segments, MergePolicy.automatic().deadBytes(8 * MIB), 256 * MIB, volume);
         assertEquals(32 * MIB, tight.ofLog(), "a low garbage limit keeps segments short");
+    }
+
+    @Test
+    void slowDeletionsShortenSegmentsUnlessTheStoreIsLarge() {
+        for (long store : new long[] {1000, 100_000}) {
+            Mapping nothing = new SimulatedDirectory().allocate(1);
+            List<Segment> segments = LongStream.rangeClosed(1, store / 500)
+                    .mapToObj(id -> TestSegments.sealed(LogFile.STORE, id, nothing, 500 * MIB, 9))
+                    .toList();
+            SegmentSizing sizing =
+                    new SegmentSizing(new LiveSegments(segments), MergePolicy.automatic(), 256 * MIB, Long.MAX_VALUE);
+            long planned = sizing.now();
+            for (int i = 0; i < 3; i++) {
+                boolean unused = sizing.deletions().add(256 * MIB, TimeUnit.SECONDS.toNanos(5));
+            }
+
+            long expected = (store == 1000 ? 16 : 142) * MIB;
+            assertEquals(expected, sizing.ofLog());
+            assertEquals(expected, sizing.ofMerge(segments));
+            assertEquals(planned, sizing.now());
+        }
     }
 
     @Test

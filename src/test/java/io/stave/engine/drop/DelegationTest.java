@@ -66,7 +66,7 @@ class DelegationTest extends DropStores {
             time.now += Purger.MAX_IDLE_MERGE_NANOS;
             purge(store);
             assertEquals(0, store.stats().unfinishedDrops());
-            assertEquals(0, store.stats().space().tombstoneBytes() / 100, "the newer puts shadow the older ones");
+            assertEquals(0, store.stats().space().tombstoneBytes(), "the newer puts shadow the older ones");
 
             long second = store.dropPrefix(bytes("a"));
             purge(store);
