@@ -14,15 +14,8 @@ public final class MappedFile implements ReadableFile {
 
     private final String name;
     private final Mapping mapping;
-    private final ColdReader cold;
 
     public MappedFile(String name, Mapping mapping) {
-        this(name, mapping, ColdReader.NEVER);
-    }
-
-    /** For reads whose neighbors are not needed. */
-    public MappedFile(String name, Mapping mapping, ColdReader cold) {
-        this.cold = cold;
         this.name = name;
         this.mapping = mapping;
     }
@@ -46,9 +39,7 @@ public final class MappedFile implements ReadableFile {
             return 0;
         }
         try {
-            if (!cold.read(mapping, target.slice(target.position(), length), (int) position)) {
-                MappedCopy.copy(bytes, (int) position, target, length);
-            }
+            MappedCopy.copy(bytes, (int) position, target, length);
         } catch (InternalError e) {
             throw new IOException(
                     name + ": the " + length + " bytes at offset " + position

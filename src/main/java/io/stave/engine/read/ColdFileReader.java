@@ -16,4 +16,9 @@ public final class ColdFileReader implements ColdReader {
     public boolean read(Mapping mapping, ByteBuffer target, int offset) {
         return cold.isCold(mapping, offset, target.remaining()) && cold.read(mapping, target, offset);
     }
+
+    /** Whether many of the calling thread's recent reads were cold. */
+    public boolean isOftenCold() {
+        return cold.isOftenCold();
+    }
 }

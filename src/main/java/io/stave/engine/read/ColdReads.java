@@ -137,6 +137,10 @@ final class ColdReads {
         return false;
     }
 
+    boolean isOftenCold() {
+        return oftenCold(stripe()[HISTORY]);
+    }
+
     private static boolean oftenCold(int history) {
         return Integer.bitCount(history) >= COLD_THRESHOLD;
     }

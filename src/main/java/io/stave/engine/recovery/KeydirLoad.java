@@ -21,13 +21,13 @@ import io.stave.engine.read.ColdFileReader;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,6 +79,7 @@ public final class KeydirLoad {
     // Set by the opening thread.
     private @Nullable StripeLoader stripes;
     private boolean deferred;
+    private boolean imageIsCold;
     private List<ListedSegment> sealed = List.of();
     private @Nullable RecoveryReport reportOfOpen;
 
@@ -121,9 +122,10 @@ public final class KeydirLoad {
         loader.check(sealed);
         loader.reportTo(progress);
         if (filler instanceof CompactFiller compact) {
-            List<ListedSegment> all = new ArrayList<>(sealed);
-            all.addAll(log);
-            image.validate(manifest, hash, all, new ColdFileReader());
+            ColdFileReader cold = new ColdFileReader();
+            image.validate(
+                    manifest, hash, Stream.concat(sealed.stream(), log.stream()).toList(), cold);
+            imageIsCold = cold.isOftenCold();
             stripes = new StripeLoader(compact, image, sealed, loader, records, background, settings);
             stripes.replay(log);
             deferred = !stripes.unfinished().isEmpty();
@@ -263,7 +265,7 @@ public final class KeydirLoad {
         }
         background.start(
                 () -> {
-                    if (settings.threads() <= FEW_PROCESSORS && !settings.engine.inline() && !image.isCold()) {
+                    if (!imageIsCold && settings.threads() <= FEW_PROCESSORS && !settings.engine.inline()) {
                         background.pause(keydir().count() < LONG_COPY_KEYS ? WARM_UP_NANOS : LONG_WARM_UP_NANOS);
                     }
                     finishStripes(CompactKeydir.stripes());

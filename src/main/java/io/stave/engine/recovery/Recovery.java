@@ -142,7 +142,7 @@ public final class Recovery {
         KeydirLoad load = new KeydirLoad(
                 directory,
                 segment -> directory.open(SegmentNames.segment(segment.id())),
-                KeydirImage.find(directory),
+                KeydirImage.map(directory),
                 hash,
                 settings);
         try {

@@ -58,7 +58,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A store that serves from its keydir image while its keydir loads must behave like one that has loaded it. */
 @ExtendWith(QuietLog.class)
@@ -119,54 +118,6 @@ class KeydirLoadTest {
             assertContents(store);
             assertTrue(store.health().ready());
             assertFalse(StoreInternals.keydirLoad(store).isComplete());
-        }
-    }
-
-    @Test
-    void tableIsMappedByItsFirstLookup() throws IOException {
-        createStore();
-        updateImage();
-        try (Stave store = openDeferred()) {
-            assertEquals(0, mappedTables());
-            assertContents(store);
-            assertTrue(
-                    mappedTables() > 0 && mappedTables() <= KEYS, disk.leaks().toString());
-        }
-        assertEquals(List.of(), disk.leaks());
-    }
-
-    private void updateImage() throws IOException {
-        try (Stave store = openDeferred()) {
-            write(store, 60);
-            StoreInternals.saveImage(store);
-        }
-        restart();
-    }
-
-    private long mappedTables() {
-        return disk.leaks().stream().filter(open -> open.contains(".table")).count();
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"deleted", "truncated", "replaced"})
-    void tableThatChangesBetweenTheOpenAndItsFirstLookupIsRebuilt(String change) throws IOException {
-        createStore();
-        Map<String, byte[]> older = new TreeMap<>();
-        for (String name : KeydirImage.files(disk)) {
-            older.put(name, disk.content(name));
-        }
-        updateImage();
-
-        try (Stave store = openDeferred()) {
-            for (String name : KeydirImage.files(disk)) {
-                switch (change) {
-                    case "deleted" -> disk.delete(name);
-                    case "truncated" -> disk.truncate(name, disk.content(name).length - 1);
-                    default -> disk.damage(name, older.get(name));
-                }
-            }
-            assertContents(store);
-            assertExactStatistics(store);
         }
     }
 

@@ -6,6 +6,7 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.io.ColdReader;
 import io.stave.engine.io.Mapping;
+import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.keydir.KeyHash;
@@ -24,15 +25,17 @@ import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of a store's keydir image. Each table is saved on its own, so any of them may be missing, damaged or left
- * from another state of the directory. A table is used only if the store descends from the state that it was copied in
- * (I17).
+ * The mapped files of a store's keydir image. Each table is saved on its own, so any of them may be missing, damaged or
+ * left from another state of the directory. A table is used only if the store descends from the state that it was
+ * copied in (I17).
  *
  * <p>Thread-safe after {@link #validate}.
  */
 public final class KeydirImage {
 
-    private final @Nullable TableMapping[] mappings = new TableMapping[CompactKeydir.stripes()];
+    private static final int MAX_MAP_ATTEMPTS = 5;
+
+    private final @Nullable Mapping[] mappings = new Mapping[CompactKeydir.stripes()];
     private final @Nullable SavedTable[] tables = new SavedTable[mappings.length];
     private final long[] lastSequences = new long[mappings.length];
     private final Long2ObjectHashMap<SegmentEntry> sealedSegments = new Long2ObjectHashMap<>();
@@ -45,41 +48,37 @@ public final class KeydirImage {
     }
 
     /**
-     * Finds the tables in a directory whose lock the caller holds. Each is mapped when a lookup or the load first needs
-     * it. The caller must {@link #release()} the result.
+     * Maps the tables in a directory. A reader must do this before it determines the end of the log, or the writer may
+     * save tables that are ahead of it. The caller must {@link #release()} the result.
      */
-    public static KeydirImage find(StoreDirectory directory) throws IOException {
+    public static KeydirImage map(StoreDirectory directory) throws IOException {
         Set<String> names = new HashSet<>(files(directory));
         KeydirImage image = new KeydirImage(!names.isEmpty());
         for (int i = 0; i < image.mappings.length && !names.isEmpty(); i++) {
-            String name = TableFile.name(i);
-            if (names.remove(name)) {
-                image.mappings[i] = new TableMapping(directory, name);
+            if (names.remove(TableFile.name(i))) {
+                try {
+                    image.mappings[i] = map(directory, TableFile.name(i));
+                } catch (NoSuchFileException e) {
+                    // The writer has just evicted it.
+                } catch (IOException e) {
+                    image.reject(i, "it cannot be read: " + e);
+                }
             }
         }
         return image;
     }
 
-    /**
-     * Like {@link #find}, but maps all tables now. A reader must do this before it determines the end of the log, or
-     * the writer may save tables that are ahead of it.
-     */
-    public static KeydirImage map(StoreDirectory directory) throws IOException {
-        KeydirImage image = find(directory);
-        for (int i = 0; i < image.mappings.length; i++) {
-            TableMapping mapping = image.mappings[i];
-            try {
-                if (mapping != null) {
-                    mapping.get();
-                }
-            } catch (NoSuchFileException e) {
-                image.mappings[i] = null; // the writer has just evicted it
+    /** Retries, because mapping fails if the writer replaces the file after it was opened. */
+    private static Mapping map(StoreDirectory directory, String name) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            try (ReadableFile file = directory.open(name)) {
+                return file.map(Math.min(file.length(), StoreDirectory.MAX_MAPPING));
             } catch (IOException e) {
-                image.mappings[i] = null;
-                image.reject(i, "it cannot be read: " + e);
+                if (attempt == MAX_MAP_ATTEMPTS) {
+                    throw e;
+                }
             }
         }
-        return image;
     }
 
     /** Returns the names of the tables in a directory. */
@@ -112,12 +111,12 @@ public final class KeydirImage {
             lastSequence = Math.max(lastSequence, segment.maxSequence());
         }
         for (int i = 0; i < mappings.length; i++) {
-            TableMapping mapping = mappings[i];
+            Mapping mapping = mappings[i];
             if (mapping == null) {
                 continue;
             }
             try {
-                TableFile.Content content = TableFile.read(mapping, cold);
+                TableFile.Content content = TableFile.read(TableFile.name(i), mapping, cold);
                 TableHeader header = content.header();
                 require(header.index() == i, "it was renamed");
                 require(header.hashCheck() == TableHeader.hashCheck(hash), "it was built with another secret");
@@ -176,22 +175,6 @@ public final class KeydirImage {
         }
     }
 
-    /** Whether the page cache lacks the image, judged by the end of the first usable table. */
-    public boolean isCold() {
-        for (int i = 0; i < mappings.length; i++) {
-            TableMapping table = mappings[i];
-            if (table != null && isUsable(i)) {
-                try {
-                    Mapping file = table.get();
-                    return !file.resident(file.length() - 1, 1);
-                } catch (IOException e) {
-                    return true; // so that the load, which rebuilds the table, starts at once
-                }
-            }
-        }
-        return false;
-    }
-
     /** Whether the directory had any table, usable or not. */
     public boolean exists() {
         return exists;
@@ -229,7 +212,7 @@ public final class KeydirImage {
 
     /** Unmaps a table that no thread is reading. Idempotent. */
     public void release(int index) {
-        TableMapping mapping = mappings[index];
+        Mapping mapping = mappings[index];
         if (mapping != null) {
             mapping.release();
         }

@@ -7,8 +7,8 @@ import io.stave.engine.io.ChecksumMask;
 import io.stave.engine.io.ColdReader;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.MappedCopy;
+import io.stave.engine.io.MappedFile;
 import io.stave.engine.io.Mapping;
-import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.keydir.SavedTable;
 import io.stave.engine.keydir.TableShape;
@@ -121,17 +121,12 @@ public final class TableFile {
     }
 
     /** Reads the header of a file. Throws {@link IOException} if it is damaged, or from a newer release. */
-    static Content read(TableMapping mapping, ColdReader cold) throws IOException {
-        try (ReadableFile file = mapping.open(cold)) {
-            return read(file, mapping, cold);
-        }
-    }
+    static Content read(String name, Mapping mapping, ColdReader cold) throws IOException {
 
-    private static Content read(ReadableFile file, TableMapping mapping, ColdReader cold) throws IOException {
         ByteBuffer start = ByteBuffer.allocate(SEGMENTS_OFFSET).order(ByteOrder.LITTLE_ENDIAN);
-        file.read(start, 0);
+        readStart(name, mapping, cold, start);
         try {
-            FileHeader.verify(start.clear(), file.name(), MAGIC, VERSION);
+            FileHeader.verify(start.clear(), name, MAGIC, VERSION);
         } catch (CorruptionException e) {
             throw new IOException("its header is damaged", e);
         } catch (FormatVersionException e) {
@@ -141,13 +136,13 @@ public final class TableFile {
         TableShape shape = new TableShape(start.getInt(), start.getInt(), start.getInt());
         long segments = Integer.toUnsignedLong(start.getInt());
         long blocksOffset = headerLength(segments);
-        if (!shape.isValid() || file.length() != blocksOffset + (long) SavedTable.blockCount(shape) * BLOCK) {
+        if (!shape.isValid() || mapping.length() != blocksOffset + (long) SavedTable.blockCount(shape) * BLOCK) {
             throw new IOException("its length does not match its header");
         }
 
         byte[] bytes = new byte[Math.toIntExact(blocksOffset)];
         ByteBuffer in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
-        file.read(in, 0);
+        readStart(name, mapping, cold, in);
         if (in.getInt(bytes.length - CHECKSUM) != headerChecksum(bytes)) {
             throw new IOException("its header is damaged");
         }
@@ -164,6 +159,12 @@ public final class TableFile {
         return new Content(header, new MappedBlocks(mapping, (int) blocksOffset, seed(header, bytes), cold));
     }
 
+    private static void readStart(String name, Mapping mapping, ColdReader cold, ByteBuffer into) throws IOException {
+        if (!cold.read(mapping, into, 0)) {
+            new MappedFile(name, mapping).read(into.clear(), 0);
+        }
+    }
+
     private static List<SegmentEntry> decodeSegments(ByteBuffer in, int count) {
         List<SegmentEntry> segments = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
@@ -177,9 +178,7 @@ public final class TableFile {
         return segments;
     }
 
-    /** A file that was replaced before it was mapped counts as damaged, since its blocks have another seed. */
-    private record MappedBlocks(TableMapping mapping, int offset, long seed, ColdReader cold)
-            implements SavedTable.Blocks {
+    private record MappedBlocks(Mapping file, int offset, long seed, ColdReader cold) implements SavedTable.Blocks {
 
         @Override
         public void read(int index, byte[] into) throws IOException {
@@ -192,11 +191,7 @@ public final class TableFile {
         }
 
         private void copy(int index, byte[] into, ColdReader reader) throws IOException {
-            Mapping file = mapping.get();
             int position = offset + index * BLOCK;
-            if (position + BLOCK > file.length()) {
-                throw new IOException("it was truncated");
-            }
             try {
                 if (!reader.read(file, ByteBuffer.wrap(into), position)) {
                     MappedCopy.copy(file.buffer(), position, into, BLOCK);
