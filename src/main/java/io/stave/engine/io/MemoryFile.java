@@ -111,7 +111,8 @@ final class MemoryFile implements Closeable {
                 return reused == null ? map(length) : reused;
             });
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot allocate " + bytes + " bytes of off-heap memory", e);
+            throw new UncheckedIOException(
+                    "cannot allocate " + bytes + " bytes of off-heap memory: " + FileErrors.describe(e), e);
         }
     }
 
