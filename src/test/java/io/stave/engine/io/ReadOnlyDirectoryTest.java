@@ -84,6 +84,14 @@ class ReadOnlyDirectoryTest {
     }
 
     @Test
+    void failedAllocationNamesItsCause() throws IOException {
+        try (MemoryFile memory = new MemoryFile(List.of(path.resolve("missing")))) {
+            UncheckedIOException failure = assertThrows(UncheckedIOException.class, () -> memory.allocate(4096));
+            assertTrue(failure.getMessage().contains(path.resolve("missing").toString()), failure.getMessage());
+        }
+    }
+
+    @Test
     void readOnlyOpenFailsIfDirectoryIsMissing() {
         Path none = path.resolve("none");
         assertThrows(NoSuchFileException.class, () -> ReadOnlyDirectory.open(none));
