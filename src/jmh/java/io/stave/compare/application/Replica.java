@@ -18,8 +18,8 @@ interface Replica extends AutoCloseable {
     /** Creates a hard-linked copy in a new directory. */
     void checkpoint(Path target) throws Exception;
 
-    /** Moves what is only in memory or a write-ahead log into the store's regular files. */
-    void flush() throws Exception;
+    /** Compacts all files, for a store that may otherwise keep dropped keys until further writes arrive. */
+    default void compact() throws Exception {}
 
     @Override
     void close();

@@ -111,7 +111,7 @@ public final class ReplicaWorkloads {
                     value);
         }
         state.put(new long[] {keys}, value);
-        state.flush();
+        state.compact();
     }
 
     private void checkpoints(Engine engine, Replica state, Path directory) throws Exception {
@@ -155,7 +155,7 @@ public final class ReplicaWorkloads {
         long start = System.nanoTime();
         results.set(DROP, time(() -> state.drop(0, keys)));
         results.set(NEXT_SCAN, time(() -> checkFirst(state, keys)));
-        state.flush(); // RocksDB compacts a range only once its tombstone is in a file
+        state.compact();
         while (Disk.bytes(directory) > before / 4 && secondsSince(start) < MAX_FREEING_FACTOR * seconds) {
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }

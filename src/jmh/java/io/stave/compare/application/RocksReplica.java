@@ -4,7 +4,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.CompressionType;
-import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -56,10 +55,8 @@ final class RocksReplica implements Replica {
     }
 
     @Override
-    public void flush() throws RocksDBException {
-        try (FlushOptions waiting = new FlushOptions()) {
-            db.flush(waiting);
-        }
+    public void compact() throws RocksDBException {
+        db.compactRange();
     }
 
     @Override

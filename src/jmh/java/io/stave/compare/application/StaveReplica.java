@@ -42,11 +42,6 @@ final class StaveReplica implements Replica {
     }
 
     @Override
-    public void flush() {
-        store.sync();
-    }
-
-    @Override
     public void close() {
         store.close();
     }
