@@ -31,9 +31,6 @@ public final class SortedHint implements AutoCloseable {
     /** Smaller outline tables are not worth a mapping. */
     private static final int MAX_HEAP_TABLE = 16 << 10;
 
-    /** Allocating the table costs about as much as verifying this many blocks. */
-    private static final int READS_WITHOUT_TABLE = 16;
-
     private static final int CLOSED = Integer.MIN_VALUE;
     private static final long CLOSE_POLL_NANOS = 100_000;
     private static final int MAX_CLOSE_POLLS = 10_000;
@@ -50,12 +47,10 @@ public final class SortedHint implements AutoCloseable {
     /** The number of accesses in progress, plus {@link #CLOSED}. */
     private final AtomicInteger references = new AtomicInteger();
 
-    private final StoreDirectory memory;
-    private final AtomicInteger blocksRead = new AtomicInteger();
-    private volatile @Nullable Mapping tableMemory;
+    private final @Nullable Mapping tableMemory;
 
-    /** The outlines by fence. While this is null, every seek verifies a whole block. */
-    private volatile @Nullable ByteBuffer table;
+    /** The outlines by fence. Null if there was no memory for them, so that every seek verifies a whole block. */
+    private final @Nullable ByteBuffer table;
 
     private final Mutex mutex = new Mutex(LockRank.FILE);
 
@@ -65,7 +60,22 @@ public final class SortedHint implements AutoCloseable {
         this.blocks = reader.blocks();
         this.file = file;
         this.mapped = file.buffer();
-        this.memory = memory;
+        int bytes = index.firstFence(index.runs()) * BlockOutline.BYTES;
+        if (bytes <= MAX_HEAP_TABLE) {
+            this.tableMemory = null;
+            this.table = HintFormat.allocate(bytes);
+        } else {
+            this.tableMemory = tryAllocate(memory, bytes);
+            this.table = tableMemory == null ? null : tableMemory.buffer();
+        }
+    }
+
+    private static @Nullable Mapping tryAllocate(StoreDirectory memory, int bytes) {
+        try {
+            return memory.allocate(bytes);
+        } catch (UncheckedIOException | OutOfMemoryError e) {
+            return null;
+        }
     }
 
     /**
@@ -159,31 +169,14 @@ public final class SortedHint implements AutoCloseable {
     void outline(int run, int fence, BlockOutline into, ColdReader cold) throws BadHintException {
         retain();
         try {
-            ByteBuffer known = table;
-            if (known == null || !into.load(known, fence)) {
+            if (table == null || !into.load(table, fence)) {
                 into.compute(readBlock(fence, cold), index, run, fence);
-                if (known != null) {
-                    into.store(known, fence);
-                } else if (blocksRead.incrementAndGet() == READS_WITHOUT_TABLE) {
-                    table = allocateTable();
+                if (table != null) {
+                    into.store(table, fence);
                 }
             }
         } finally {
             release();
-        }
-    }
-
-    private @Nullable ByteBuffer allocateTable() {
-        int bytes = index.firstFence(index.runs()) * BlockOutline.BYTES;
-        try {
-            if (bytes <= MAX_HEAP_TABLE) {
-                return HintFormat.allocate(bytes);
-            }
-            Mapping allocated = memory.allocate(bytes);
-            tableMemory = allocated;
-            return allocated.buffer();
-        } catch (UncheckedIOException | OutOfMemoryError e) {
-            return null;
         }
     }
 
