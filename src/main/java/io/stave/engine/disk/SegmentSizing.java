@@ -81,7 +81,7 @@ public final class SegmentSizing {
         long stored = stored();
         long dead = segments.list().stream().mapToLong(Segment::deadBytes).sum();
         boolean growing = dead < GarbageMarks.low(policy, stored - dead, minGarbage()) / 4;
-        return Math.min(of(stored, growing ? GROWING_SHARES : SHARES), deletable(stored));
+        return Math.min(of(stored, growing ? GROWING_SHARES : SHARES), deletable(deletions, stored));
     }
 
     /**
@@ -91,7 +91,7 @@ public final class SegmentSizing {
      */
     public long ofMerge(List<Segment> inputs) {
         long longest = inputs.stream().mapToLong(Segment::length).reduce(now(), Math::max);
-        return Math.min(Math.min(longest, Math.max(maxLength, MIN_LENGTH)), deletable(stored()));
+        return Math.min(Math.min(longest, Math.max(maxLength, MIN_LENGTH)), deletable(deletions, stored()));
     }
 
     /** Where these are slow, {@link #ofLog} and {@link #ofMerge} are shorter. Merges are planned as before. */
@@ -99,7 +99,7 @@ public final class SegmentSizing {
         return deletions;
     }
 
-    private long deletable(long stored) {
+    static long deletable(DeletionTimes deletions, long stored) {
         return Math.max(deletions.maxLength(), stored / MAX_SHARES) / PageCache.BLOCK * PageCache.BLOCK;
     }
 
