@@ -9,6 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.engine.Engine;
+import io.stave.engine.common.EngineSettings;
+import io.stave.engine.common.IndexSettings;
+import io.stave.engine.common.Scheduler;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.Background;
@@ -51,6 +54,7 @@ class TransactionRangeTest {
     private static final WriteOptions SYNC = WriteOptions.defaults().durability(Durability.SYNC);
 
     private final TestClock clock = new TestClock(NOW);
+    private final Turns.Clock nanoClock = new Turns.Clock();
     private final GateDirectory directory = new GateDirectory(new SimulatedDirectory());
     private final Stave store = Engine.open(
             directory,
@@ -59,7 +63,7 @@ class TransactionRangeTest {
                     .durability(Durability.OS)
                     .blobThreshold(1000)
                     .blobChunkLength(512),
-            false);
+            new EngineSettings(Scheduler.SHARED, Long.MAX_VALUE, nanoClock, IndexSettings.DEFAULT));
     private final AtomicInteger attempts = new AtomicInteger();
 
     @BeforeEach
@@ -506,15 +510,16 @@ class TransactionRangeTest {
     /** The first attempts of a transaction that reads the head lose; the last one runs {@code rival} on a thread. */
     private boolean rivalQueues(int lostAttempts, Consumer<Transaction> rival) throws Exception {
         List<Background<Boolean>> started = new ArrayList<>();
+        nanoClock.stop();
         boolean queued = run(tx -> {
             byte[] head = all(tx).first().key();
             tx.delete(head);
             if (attempts.get() <= lostAttempts) {
                 CompletableFuture.runAsync(() -> store.put(head, VALUE)).join();
-                Turns.outlastUnqueuedRetries();
+                nanoClock.outlastUnqueuedRetries();
                 return false;
             }
-            started.add(Background.start(() -> store.runInTransaction(rival)).awaitWaiting());
+            started.add(Background.start(() -> store.runInTransaction(rival)).awaitParkedOn(Turns.Clock.class));
             return !started.get(0).done();
         });
         assertTrue(started.get(0).join());
