@@ -145,12 +145,9 @@ public final class BackgroundMerge {
 
     /** Wakes the worker if there is already something to merge. */
     public void start() {
-        if (store.segments().list().isEmpty()) {
-            return;
-        }
         try {
             if (isDue()
-                    || (policy.isAutomatic()
+                    || (mayPlan()
                             && !inputs.forConversion(store.space().mergeRoom(), id -> null)
                                     .isEmpty())) {
                 wake();
@@ -163,10 +160,14 @@ public final class BackgroundMerge {
 
     /** Whether there is garbage to reclaim. The keydir must be loaded. Thread-safe. */
     boolean isDue() throws IOException {
-        return policy.isAutomatic()
-                && !store.segments().list().isEmpty() // spares a new store the loading of the planner
+        return mayPlan()
                 && !inputs.forGarbage(policy, store.space().mergeRoom(), id -> null)
                         .isEmpty();
+    }
+
+    /** A new store is spared the loading of the planner. */
+    private boolean mayPlan() {
+        return policy.isAutomatic() && !store.segments().list().isEmpty();
     }
 
     /** Sets the observer and schedules a pass. */
