@@ -33,7 +33,6 @@ public final class TableSwaps {
     public static final String SWAPPED = "SWAPPED";
 
     private static final int KEYS = 40;
-    private static final int MAX_UNFINISHED = 4;
     private static final Options OPTIONS = Options.defaults().segmentLength(4096);
 
     private TableSwaps() {}
@@ -65,16 +64,11 @@ public final class TableSwaps {
                 Run.print(SWAPPED, Long.toString(generation));
                 do {
                     run.pause(5000);
-                } while ((!Boolean.getBoolean(Rule.ARMED) || isBehind(keeping)) && !run.ended());
+                } while (!Boolean.getBoolean(Rule.ARMED) && !run.ended());
             }
         } catch (IOException | RuntimeException | Error e) {
             run.violation("swap " + e);
         }
-    }
-
-    /** With steps this small, a purger that has fallen far behind may end no drop before the rule's timeout. */
-    private static boolean isBehind(Stave store) {
-        return store.stats().unfinishedDrops() >= MAX_UNFINISHED;
     }
 
     private static void swap(Stave store, long generation) {

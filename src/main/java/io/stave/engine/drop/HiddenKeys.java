@@ -7,10 +7,14 @@ import io.stave.engine.keydir.Location;
 import io.stave.engine.query.range.LiveKeys;
 import io.stave.engine.query.range.MergedKeys;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.segments.Segment;
 import io.stave.engine.write.KeydirUpdater;
 import io.stave.internal.Bounds;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 final class HiddenKeys {
 
     private static final int STEP_BYTES = 128 << 10;
+
+    /** The most that one step reads of the newer segments, in multiples of its own size. */
+    private static final int NEWER_STEPS = 4;
 
     private record Put(KeyBytes key, int segment, int offset, long sequence) {}
 
@@ -39,17 +46,15 @@ final class HiddenKeys {
     }
 
     /**
-     * Reads one step of a range, which is part of the drop's.
+     * Reads one step of a range, which is part of the drop's. Only older segments count, or a writer that fills the
+     * range again could stay ahead of the walk forever.
      *
      * @param delegate the records that it hides are skipped
      * @param maxKeys includes the keys that are not hidden
-     * @param exact whether to read the newer segments too, which leaves out the keys that have a record there
      */
-    static HiddenKeys find(
-            LiveKeys store, Drop drop, @Nullable Drop delegate, Bounds range, int maxKeys, boolean exact) {
+    static HiddenKeys find(LiveKeys store, Drop drop, @Nullable Drop delegate, Bounds range, int maxKeys) {
         HiddenKeys found = new HiddenKeys(drop, maxKeys);
-        byte[] stop = store.walkRecords(
-                range, delegate, segment -> exact || segment.minSequence() < drop.sequence(), found::add);
+        byte[] stop = store.walkRecords(range, delegate, found::isOlder, found::add);
         found.rest = stop == null ? null : range.startAt(stop);
         return found;
     }
@@ -57,6 +62,10 @@ final class HiddenKeys {
     /** The last step of a drop that has nothing to do. */
     static HiddenKeys none(Drop drop) {
         return new HiddenKeys(drop, 0);
+    }
+
+    private boolean isOlder(Segment segment) {
+        return segment.minSequence() < drop.sequence();
     }
 
     private boolean add(MergedKeys newest) {
@@ -69,6 +78,26 @@ final class HiddenKeys {
             puts.add(new Put(KeyBytes.of(newest.key()), newest.segment(), newest.offset(), newest.sequence()));
         }
         return true;
+    }
+
+    /**
+     * Leaves out the keys that have a record in a newer segment. That only saves tombstones, so it gives up among too
+     * many other keys.
+     */
+    void omitRewritten(LiveKeys store) {
+        if (puts.isEmpty()) {
+            return;
+        }
+        byte[] last = puts.get(puts.size() - 1).key.array();
+        Bounds span = Bounds.between(puts.get(0).key.array(), Bounds.successor(last));
+        Set<ByteBuffer> newer = new HashSet<>();
+        int[] newerBytes = {0};
+        byte[] unused = store.walkRecords(span, segment -> !isOlder(segment), newest -> {
+            newer.add(ByteBuffer.wrap(newest.key()));
+            newerBytes[0] += newest.key().length;
+            return newer.size() < NEWER_STEPS * maxKeys && newerBytes[0] < NEWER_STEPS * STEP_BYTES;
+        });
+        puts.removeIf(put -> newer.contains(ByteBuffer.wrap(put.key.array())));
     }
 
     /** What remains of the range, or null if nothing does. */

@@ -318,12 +318,7 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
         }
         own.waiting = false;
         HiddenKeys step = HiddenKeys.find(
-                queries.keys(),
-                drop,
-                own.delegate,
-                own.rest,
-                store.settings().dropStepKeys(),
-                own.phase == Phase.TOMBSTONES);
+                queries.keys(), drop, own.delegate, own.rest, store.settings().dropStepKeys());
         boolean small = !own.started && step.rest() == null;
         own.started = true;
         if (own.phase == Phase.RELEASE && !small) {
@@ -334,6 +329,9 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
             own.waiting = awaitMerges && mayMerge(own);
             own.phase = own.waiting ? own.phase : Phase.TOMBSTONES;
             return !own.waiting;
+        }
+        if (own.phase == Phase.TOMBSTONES) {
+            step.omitRewritten(queries.keys());
         }
         add(drop, own, step, tombstones);
         return true;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Batch;
 import io.stave.Change;
 import io.stave.Changes;
 import io.stave.ChangesLostException;
@@ -130,6 +131,56 @@ class PurgerTest extends DropStores {
                 assertEquals(30, deletes);
                 assertEquals(store.stats().lastVersion(), follower.version());
             }
+        }
+    }
+
+    /** As when a table is replaced, again and again, by one with higher keys. */
+    @Test
+    void dropsEndWhileTheirRangeFillsFasterThanTheyStep() {
+        try (Stave store = open(disk, KEEPING)) {
+            for (int generation = 0; generation < 60; generation++) {
+                Batch swap = new Batch().dropPrefix(bytes("a"));
+                for (int i = 0; i < 20; i++) {
+                    swap.put(key("a", generation * 20 + i), new byte[150]);
+                }
+                store.apply(swap);
+                StoreInternals.purge(store);
+                assertTrue(store.stats().unfinishedDrops() < 15, "generation " + generation);
+            }
+        }
+    }
+
+    @Test
+    void resumedDropWritesNoTombstoneTwice() {
+        try (Stave store = open(disk, KEEPING)) {
+            fill(store, "a", 30, 300);
+            store.dropPrefix(bytes("a"));
+            store.put(bytes("b"), new byte[4000]);
+            StoreInternals.purge(store);
+            StoreInternals.purge(store);
+        }
+        try (Stave store = open(disk, KEEPING)) {
+            long before = store.stats().lastVersion();
+            purge(store);
+
+            assertEquals(30 - 2 * SETTINGS.dropStepKeys() + 1, store.stats().lastVersion() - before);
+        }
+    }
+
+    @Test
+    void tombstonesSpareTheKeysThatWerePutAgainAmongManyNewOnes() {
+        try (Stave store = open(disk, KEEPING)) {
+            store.put(key("a", 0), new byte[1]);
+            store.put(key("a", 99), new byte[1]);
+            store.put(key("a", 100), new byte[4000]);
+            store.dropPrefix(bytes("a"));
+            fill(store, "a", 100, 1);
+            purge(store);
+            assertEquals(0, store.stats().unfinishedDrops());
+        }
+        try (Stave store = open(disk, KEEPING)) {
+            assertEquals(100, keys(store).size());
+            assertFalse(store.contains(key("a", 100)));
         }
     }
 
