@@ -41,8 +41,7 @@ final class Delegation {
     Drop newer(Drop drop, List<Drop> unfinished, Predicate<Drop> eligible) {
         for (int i = unfinished.size() - 1; i >= 0 && unfinished.get(i).sequence() > drop.sequence(); i--) {
             Drop other = unfinished.get(i);
-            if (beginsIn(drop, other)
-                    && Bounds.compare(drop.range().to(), other.range().to()) <= 0
+            if (covers(other, drop)
                     && other.silent() == drop.silent()
                     && isInherited(other) == isInherited(drop)
                     && eligible.test(other)) {
@@ -72,6 +71,11 @@ final class Delegation {
         return other.sequence() < drop.sequence()
                 && (best == null || other.sequence() > best.sequence())
                 && beginsIn(drop, other);
+    }
+
+    static boolean covers(Drop outer, Drop inner) {
+        return beginsIn(inner, outer)
+                && Bounds.compare(inner.range().to(), outer.range().to()) <= 0;
     }
 
     private static boolean beginsIn(Drop drop, Drop other) {

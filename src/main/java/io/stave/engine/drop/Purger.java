@@ -25,6 +25,7 @@ import io.stave.engine.write.KeydirUpdater;
 import io.stave.engine.write.WriteQueue;
 import io.stave.internal.Bounds;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -253,9 +254,10 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
             StaveException unreadable = null;
             boolean released = false;
             List<Drop> unfinished = reads.drops().list();
+            List<Drop> busy = new ArrayList<>();
             for (Drop drop : unfinished) {
                 ensureOpen();
-                if (!selected.test(drop)) {
+                if (!selected.test(drop) || isDeferred(drop, busy)) {
                     continue;
                 }
                 Progress own = progressOf(drop, unfinished, selected);
@@ -263,8 +265,11 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
                 try {
                     if (own.phase == Phase.AWAIT_DELEGATE) {
                         worked |= endAfterDelegate(drop, own, unfinished, tombstones);
-                    } else if (!(releases && released)) { // one after the other, so that each frees its space early
-                        worked |= step(drop, own, tombstones, awaitMerges);
+                    } else if (releases && released) {
+                        busy.add(drop); // one after the other, so that each frees its space early
+                    } else if (step(drop, own, tombstones, awaitMerges)) {
+                        busy.add(drop);
+                        worked = true;
                         released |= releases;
                     }
                 } catch (CorruptionException e) {
@@ -279,6 +284,16 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
         } finally {
             lock.unlock();
         }
+    }
+
+    /**
+     * A drop does not start while one that it covers is busy. The drops that arrive meanwhile then share one walk of
+     * the range, where each pass would otherwise start another.
+     */
+    @GuardedBy("lock")
+    private boolean isDeferred(Drop drop, List<Drop> busy) {
+        return !progress.containsKey(drop.sequence())
+                && busy.stream().anyMatch(older -> Delegation.covers(drop, older));
     }
 
     @GuardedBy("lock")

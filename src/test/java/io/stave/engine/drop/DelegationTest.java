@@ -14,6 +14,9 @@ import io.stave.engine.common.IndexSettings;
 import io.stave.engine.common.Scheduler;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.support.GateDirectory;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.TestNanoClock;
 import io.stave.internal.Bounds;
 import java.util.List;
@@ -50,6 +53,33 @@ class DelegationTest extends DropStores {
         assertTrue(store.stats().lastVersion() - before <= DROPS * (KEYS_PER_DROP + 1));
         store.close();
         assertNoKeyReturns();
+    }
+
+    @Test
+    void dropsThatArriveDuringAWalkShareTheNextOne() {
+        int ofOne = readsToFinish(1);
+        int ofMany = readsToFinish(20);
+
+        assertTrue(ofOne > 0 && ofMany < 2 * ofOne, ofMany + " reads, and " + ofOne + " for one drop");
+    }
+
+    /** Each drop arrives after one more step, and has keys of its own to release. */
+    private static int readsToFinish(int drops) {
+        GateDirectory files = new GateDirectory(new SimulatedDirectory());
+        files.resident(false); // so that hints are read with calls that it counts
+        try (Stave store = Engine.open(files, OPTIONS, SETTINGS)) {
+            fill(store, "a", 400, 1);
+            endSegment(store);
+            int before = files.count(FileOp.READ, name -> name.endsWith(".hint"));
+            for (int i = 0; i < drops; i++) {
+                fill(store, "a" + i + "-", 10, 1);
+                store.dropPrefix(bytes("a"));
+                StoreInternals.purge(store);
+            }
+            purge(store);
+            assertEquals(1, store.stats().keys());
+            return files.count(FileOp.READ, name -> name.endsWith(".hint")) - before;
+        }
     }
 
     @Test

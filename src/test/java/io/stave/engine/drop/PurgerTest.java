@@ -145,8 +145,9 @@ class PurgerTest extends DropStores {
                 }
                 store.apply(swap);
                 StoreInternals.purge(store);
-                assertTrue(store.stats().unfinishedDrops() < 15, "generation " + generation);
             }
+
+            assertTrue(store.stats().unfinishedDrops() < 55, store.stats().unfinishedDrops() + " of 60");
         }
     }
 
