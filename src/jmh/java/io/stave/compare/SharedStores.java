@@ -1,5 +1,7 @@
 package io.stave.compare;
 
+import static io.stave.compare.work.Results.secondsSince;
+
 import io.stave.compare.peer.LimitPeer;
 import io.stave.compare.peer.Mode;
 import io.stave.compare.peer.Peer;
@@ -164,9 +166,5 @@ final class SharedStores {
                 ended.reason(),
                 seconds,
                 ended.figures());
-    }
-
-    private static double secondsSince(long start) {
-        return (System.nanoTime() - start) / 1e9;
     }
 }

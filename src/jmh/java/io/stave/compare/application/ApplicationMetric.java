@@ -49,7 +49,7 @@ public enum ApplicationMetric {
 
     /** {@return the name of the {@link Results#COMPILING_SHARE} that accompanies a rate} */
     public String compilingShare() {
-        return name() + "." + Results.COMPILING_SHARE;
+        return Results.compilingShareOf(name());
     }
 
     /** {@return the name of the {@link Results#WARM_UP_SECONDS} that accompany a rate} */

@@ -1,5 +1,7 @@
 package io.stave.compare.application;
 
+import static io.stave.compare.work.Results.secondsSince;
+
 import io.stave.compare.work.Results;
 import java.nio.file.Path;
 
@@ -55,9 +57,5 @@ public final class FirstMinute {
             }
         }
         return results;
-    }
-
-    private static double secondsSince(long start) {
-        return (System.nanoTime() - start) / 1e9;
     }
 }

@@ -1,5 +1,7 @@
 package io.stave.compare.application;
 
+import static io.stave.compare.work.Results.secondsSince;
+
 import io.stave.compare.result.Spread;
 import io.stave.compare.work.Directories;
 import io.stave.compare.work.Disk;
@@ -173,9 +175,5 @@ public final class ReplicaWorkloads {
         long start = System.nanoTime();
         action.run();
         return secondsSince(start);
-    }
-
-    private static double secondsSince(long start) {
-        return (System.nanoTime() - start) / 1e9;
     }
 }

@@ -49,7 +49,7 @@ public final class Rounds {
     }
 
     String cell(Engine engine, String result, Unit unit) {
-        String compiling = result + "." + Results.COMPILING_SHARE;
+        String compiling = Results.compilingShareOf(result);
         boolean unsettled = rounds.get(engine).get(0).containsKey(compiling)
                 && spread(engine, compiling).median() > Comparison.MAX_COMPILING_SHARE;
         return unit.text(spread(engine, result)) + (unsettled ? " " + Comparison.UNSETTLED : "");

@@ -23,6 +23,16 @@ public final class Results {
 
     private final Map<String, Double> byName = new TreeMap<>();
 
+    /** {@return the name of the {@link #COMPILING_SHARE} that accompanies a rate} */
+    public static String compilingShareOf(String rate) {
+        return rate + "." + COMPILING_SHARE;
+    }
+
+    /** {@return the seconds since a reading of {@link System#nanoTime}} */
+    public static double secondsSince(long start) {
+        return (System.nanoTime() - start) / NANOS;
+    }
+
     /** Sets one result. */
     public Results set(String name, double value) {
         byName.put(name, value);
