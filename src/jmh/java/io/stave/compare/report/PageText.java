@@ -175,7 +175,7 @@ final class PageText {
                                 + " within minutes, as the ranges show. Background threads share the CPUs with the workload."
                                 + " These benchmarks do not cover slow disks or weeks of operation.")
                 + paragraph(
-                        "On these CPUs, a JVM needs 10 to 50 seconds of load to compile Stave's write path, and timing"
+                        "On these CPUs, a JVM needs 10 to 70 seconds of load to compile Stave's write path, and timing"
                                 + " starts after that; [RESULTS.md](performance/RESULTS.md) has each warm-up. Code that runs once per segment or merge is compiled over the"
                                 + " following minutes. That is why some write rates are marked: the compiler's work"
                                 + " counts against Stave there.");
