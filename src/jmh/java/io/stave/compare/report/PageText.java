@@ -30,7 +30,9 @@ final class PageText {
 
     /** Names the releases and machines, and the results that the described method does not apply to. */
     private static String origin(List<Comparison> comparisons) {
-        List<String> releases = distinct(comparisons, one -> one.fact("release"));
+        List<String> releases = distinct(comparisons, one -> one.fact("release")).stream()
+                .sorted()
+                .toList();
         List<String> unchecked = distinct(
                 comparisons.stream().filter(PageText::lacksCompilingShare).toList(),
                 one -> "*" + one.topic().title + "*");
