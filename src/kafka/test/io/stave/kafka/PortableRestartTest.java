@@ -3,6 +3,7 @@ package io.stave.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.stave.Stave;
@@ -25,6 +26,7 @@ import org.apache.kafka.streams.TopologyTestDriver;
 import org.apache.kafka.streams.errors.TaskCorruptedException;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.kstream.TimeWindows;
+import org.apache.kafka.streams.state.KeyValueBytesStoreSupplier;
 import org.apache.kafka.streams.state.KeyValueStore;
 import org.apache.kafka.streams.state.WindowStore;
 import org.junit.jupiter.api.AfterEach;
@@ -268,6 +270,35 @@ class PortableRestartTest {
         start(sourceTable(false, INPUT));
         assertEquals(INPUT, table().get("a"));
         kill();
-        assertThrows(TaskCorruptedException.class, () -> start(sourceTable(false, INPUT)));
+        // A test driver that fails to start leaves its stores open, where Kafka would close the task.
+        KeyValueStore<Bytes, byte[]> store =
+                StaveStores.persistentTimestampedKeyValueStore("table").get();
+        try {
+            assertThrows(
+                    TaskCorruptedException.class,
+                    () -> start(builder -> builder.table(INPUT, Materialized.as(supplierOf(store)))));
+            assertTrue(store.isOpen());
+        } finally {
+            store.close();
+        }
+    }
+
+    private static KeyValueBytesStoreSupplier supplierOf(KeyValueStore<Bytes, byte[]> store) {
+        return new KeyValueBytesStoreSupplier() {
+            @Override
+            public String name() {
+                return store.name();
+            }
+
+            @Override
+            public KeyValueStore<Bytes, byte[]> get() {
+                return store;
+            }
+
+            @Override
+            public String metricsScope() {
+                return "test";
+            }
+        };
     }
 }
