@@ -121,4 +121,9 @@ public final class StoreInternals {
             Stave store, StoreDirectory target, CheckpointOptions options) {
         return components(store).maintenance.checkpoints.start(step -> step.apply(target), options);
     }
+
+    /** Installs a MANIFEST without syncing the log, as the preparation of the next segment does. */
+    public static void installManifest(Stave store) {
+        components(store).storage.manifestEditor.noteFollowed();
+    }
 }

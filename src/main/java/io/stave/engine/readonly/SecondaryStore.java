@@ -371,12 +371,17 @@ public final class SecondaryStore {
     }
 
     /**
-     * Raises the view's version to that of the latest tombstone dropped by a merge, if known. A caller that has read
-     * the whole view could otherwise not resume the change feed from its version.
+     * Raises the view's version past the deletes that merges have dropped, if known. A caller that has read the whole
+     * view could otherwise not resume the change feed from its version.
      */
     private static SecondaryView includeDroppedDeletes(SecondaryView loaded) {
-        RetentionState retention = loaded.manifest().retention();
-        return retention == null ? loaded : loaded.withMinVersion(retention.from());
+        Manifest manifest = loaded.manifest();
+        RetentionState retention = manifest.retention();
+        if (retention == null) {
+            return loaded;
+        }
+        // A silent drop raises the retention state before it is synced. Merges only remove what was once sealed.
+        return loaded.withMinVersion(manifest.drops() == null ? retention.from() : manifest.history().last());
     }
 
     /** Older releases do not record what they dropped, so assume anything up to the current version. */
@@ -389,7 +394,8 @@ public final class SecondaryStore {
 
     /** Every view published before this call contains all changes after the returned version. */
     long completeFrom() {
-        return completeFrom;
+        // The MANIFEST may already count a silent drop that the view does not have.
+        return Math.min(completeFrom, view.version());
     }
 
     /** The current view. */
