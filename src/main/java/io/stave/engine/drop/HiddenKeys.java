@@ -1,6 +1,8 @@
 package io.stave.engine.drop;
 
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.drop.Purge.Part;
+import io.stave.engine.drop.Purge.Position;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Location;
@@ -18,8 +20,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The next keys of a drop whose newest record on disk is a put that it hides. They need a tombstone before the drop can
- * end, whether or not the keydir still has them: an open would find that put (I18).
+ * One step of a purge: the next keys whose newest record on disk is a put that a drop hides. They need a tombstone
+ * before the drop can end, whether or not the keydir still has them: an open would find that put (I18).
  */
 final class HiddenKeys {
 
@@ -28,54 +30,77 @@ final class HiddenKeys {
     /** The most that one step reads of the newer segments, in multiples of its own size. */
     private static final int NEWER_STEPS = 4;
 
-    private record Put(KeyBytes key, int segment, int offset, long sequence) {}
+    private record Put(KeyBytes key, int segment, int offset, long sequence, Part part) {}
 
-    private final Drop drop;
+    /**
+     * What the tombstones of a step are weighed by.
+     *
+     * @param worthMerging whether merges could remove enough of the puts to make waiting cheaper than tombstones
+     */
+    record Cost(boolean worthMerging) {}
+
+    private final Drop newest;
     private final int maxKeys;
     private final List<Put> puts = new ArrayList<>();
     private int keys;
     private int bytes;
-    private @Nullable Bounds rest;
+    private @Nullable Position end;
 
     @SuppressWarnings("UnusedVariable")
     private long prefetched; // keeps the prefetch loads from being optimized away
 
-    private HiddenKeys(Drop drop, int maxKeys) {
+    private HiddenKeys(Drop newest, int maxKeys) {
         this.maxKeys = maxKeys;
-        this.drop = drop;
+        this.newest = newest;
     }
 
     /**
-     * Reads one step of a range, which is part of the drop's. Only older segments count, or a writer that fills the
-     * range again could stay ahead of the walk forever.
+     * Reads the next step. Only older segments count, or a writer that fills the range again could stay ahead of the
+     * walk forever.
      *
-     * @param delegate the records that it hides are skipped
      * @param maxKeys includes the keys that are not hidden
      */
-    static HiddenKeys find(LiveKeys store, Drop drop, @Nullable Drop delegate, Bounds range, int maxKeys) {
-        HiddenKeys found = new HiddenKeys(drop, maxKeys);
-        byte[] stop = store.walkRecords(range, delegate, found::isOlder, found::add);
-        found.rest = stop == null ? null : range.startAt(stop);
+    static HiddenKeys find(LiveKeys store, Purge purge, int maxKeys) {
+        HiddenKeys found = new HiddenKeys(purge.newest(), maxKeys);
+        byte[] from = purge.next().key();
+        for (int i = purge.next().part(); i < purge.parts().size() && found.end == null; i++, from = null) {
+            if (found.isFull()) {
+                found.end = new Position(i, null);
+            } else {
+                byte[] stop = found.walk(store, purge.parts().get(i), from);
+                found.end = stop == null ? null : new Position(i, stop);
+            }
+        }
         return found;
     }
 
-    /** The last step of a drop that has nothing to do. */
-    static HiddenKeys none(Drop drop) {
-        return new HiddenKeys(drop, 0);
+    private byte @Nullable [] walk(LiveKeys store, Part part, byte @Nullable [] from) {
+        int before = keys;
+        byte[] stop = store.walkRecords(
+                from == null ? part.range : part.range.startAt(from),
+                part.delegate,
+                segment -> isOlder(segment, part.drop),
+                record -> add(record, part));
+        keys = Math.max(keys, before + 1); // an empty part takes a seek too
+        return stop;
     }
 
-    private boolean isOlder(Segment segment) {
+    private static boolean isOlder(Segment segment, Drop drop) {
         return segment.minSequence() < drop.sequence();
     }
 
-    private boolean add(MergedKeys newest) {
-        if (keys == maxKeys || bytes > STEP_BYTES) {
+    private boolean isFull() {
+        return keys >= maxKeys || bytes > STEP_BYTES;
+    }
+
+    private boolean add(MergedKeys record, Part part) {
+        if (isFull()) {
             return false;
         }
         keys++;
-        bytes += newest.key().length;
-        if (!newest.tombstone() && newest.sequence() < drop.sequence()) {
-            puts.add(new Put(KeyBytes.of(newest.key()), newest.segment(), newest.offset(), newest.sequence()));
+        bytes += record.key().length;
+        if (!record.tombstone() && record.sequence() < part.drop.sequence()) {
+            puts.add(new Put(KeyBytes.of(record.key()), record.segment(), record.offset(), record.sequence(), part));
         }
         return true;
     }
@@ -92,34 +117,39 @@ final class HiddenKeys {
         Bounds span = Bounds.between(puts.get(0).key.array(), Bounds.successor(last));
         Set<ByteBuffer> newer = new HashSet<>();
         int[] newerBytes = {0};
-        byte[] unused = store.walkRecords(span, segment -> !isOlder(segment), newest -> {
-            newer.add(ByteBuffer.wrap(newest.key()));
-            newerBytes[0] += newest.key().length;
+        byte[] unused = store.walkRecords(span, segment -> !isOlder(segment, newest), record -> {
+            newer.add(ByteBuffer.wrap(record.key()));
+            newerBytes[0] += record.key().length;
             return newer.size() < NEWER_STEPS * maxKeys && newerBytes[0] < NEWER_STEPS * STEP_BYTES;
         });
         puts.removeIf(put -> newer.contains(ByteBuffer.wrap(put.key.array())));
     }
 
-    /** What remains of the range, or null if nothing does. */
+    /** Where the next step begins, or null if this is the last. */
     @Nullable
-    Bounds rest() {
-        return rest;
+    Position end() {
+        return end;
     }
 
-    boolean hasKeyIn(Bounds range) {
-        return puts.stream().anyMatch(put -> range.contains(put.key.array()));
+    /** The number of keys that were read, hidden or not. */
+    int visited() {
+        return keys;
+    }
+
+    int count() {
+        return puts.size();
     }
 
     List<KeyBytes> keys() {
         return puts.stream().map(Put::key).toList();
     }
 
-    /** Whether merges could remove enough of the puts to make waiting for them cheaper than tombstones. */
-    boolean isWorthMerging() {
-        return puts.stream()
-                        .filter(put -> put.segment != (int) drop.segmentId())
-                        .count()
-                > maxKeys / 8;
+    Cost cost() {
+        int outsideHome = 0;
+        for (Put put : puts) {
+            outsideHome += put.segment == (int) put.part.drop.segmentId() ? 0 : 1;
+        }
+        return new Cost(outsideHome > maxKeys / 8);
     }
 
     /**
@@ -140,6 +170,10 @@ final class HiddenKeys {
             prefetched += reads.prefetch(batch.size(), i -> highs[i]);
             for (int i = 0; i < batch.size(); i++) {
                 Put put = batch.get(i);
+                Drop delegate = put.part.delegate;
+                if (delegate != null && delegate.range().contains(put.key.array())) {
+                    put.part.delegate = null; // a released put no longer shadows the older ones of its key
+                }
                 at.segment = put.segment;
                 at.offset = put.offset;
                 keydir.release(highs[i], lows[i], put.key, at, put.sequence);

@@ -13,7 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Collects the tombstones and the ends of several drops, and writes them as one request. Not thread-safe. */
+/** Collects the tombstones of several steps, and writes them as one request. Not thread-safe. */
 final class Tombstones {
 
     private final ReadPath reads;
@@ -23,7 +23,6 @@ final class Tombstones {
     /** Drops may overlap, and a key needs only one. */
     private final Map<ByteBuffer, KeyBytes> keys = new LinkedHashMap<>();
 
-    private final List<Drop> ended = new ArrayList<>();
     private final List<Runnable> whenWritten = new ArrayList<>();
     private long bytes;
 
@@ -34,19 +33,14 @@ final class Tombstones {
         this.queue = queue;
     }
 
-    /**
-     * Adds one step of a drop, and the drop's end if that was the last. {@code written} runs once they are published.
-     */
-    void add(Drop drop, HiddenKeys step, Runnable written) {
+    /** Adds the tombstones of a step. {@code written} runs once they are published. */
+    void add(HiddenKeys step, Runnable written) {
         for (KeyBytes key : step.keys()) {
             keys.put(ByteBuffer.wrap(key.array()), key);
             bytes += key.length();
         }
-        if (step.rest() == null) {
-            ended.add(drop);
-        }
         whenWritten.add(written);
-        if (keys.size() + ended.size() >= enough || bytes > WriteRequest.LARGE) {
+        if (keys.size() >= enough || bytes > WriteRequest.LARGE) {
             write();
         }
     }
@@ -55,8 +49,8 @@ final class Tombstones {
     void write() {
         List<KeyBytes> absent = new ArrayList<>(keys.values());
         Location at = new Location();
-        while (!absent.isEmpty() || !ended.isEmpty()) {
-            WriteRequest request = WriteRequest.purge(absent, ended, reads);
+        while (!absent.isEmpty()) {
+            WriteRequest request = WriteRequest.purge(absent, List.of(), reads);
             long unused = queue.write(request);
             if (request.applied()) {
                 break;
@@ -70,7 +64,11 @@ final class Tombstones {
         whenWritten.forEach(Runnable::run);
         whenWritten.clear();
         keys.clear();
-        ended.clear();
         bytes = 0;
+    }
+
+    /** Writes the ends of drops whose tombstones are all published. */
+    void end(List<Drop> finished) {
+        long unused = queue.write(WriteRequest.purge(List.of(), finished, reads));
     }
 }

@@ -381,7 +381,8 @@ public final class SecondaryStore {
             return loaded;
         }
         // A silent drop raises the retention state before it is synced. Merges only remove what was once sealed.
-        return loaded.withMinVersion(manifest.drops() == null ? retention.from() : manifest.history().last());
+        return loaded.withMinVersion(
+                manifest.drops() == null ? retention.from() : manifest.history().last());
     }
 
     /** Older releases do not record what they dropped, so assume anything up to the current version. */

@@ -30,7 +30,11 @@ public final class Drops {
 
     /** A range, and the newest drop that covers it. That one hides all that older ones do there. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Piece(byte[] from, byte @Nullable [] to, Drop drop) {}
+    public record Piece(byte[] from, byte @Nullable [] to, Drop drop) {
+        public Bounds range() {
+            return new Bounds(from, to, false);
+        }
+    }
 
     private final List<Drop> list;
 
@@ -44,7 +48,7 @@ public final class Drops {
         this.list = list;
         this.pieces = pieces;
         this.lastEnd = lastEnd;
-        this.bytes = list.stream().mapToLong(Drop::length).sum();
+        this.bytes = bytes(list);
     }
 
     /**
@@ -71,7 +75,8 @@ public final class Drops {
         return changes.endsAny() ? of(changes.unended(list), lastSequence) : this;
     }
 
-    private static List<Piece> pieces(List<Drop> drops) {
+    /** Cuts the ranges of some drops, which are oldest first, into sorted and disjoint pieces. */
+    public static List<Piece> pieces(List<Drop> drops) {
         if (drops.size() <= 1) {
             return drops.stream()
                     .map(drop -> new Piece(drop.range().from(), drop.range().to(), drop))
@@ -124,6 +129,23 @@ public final class Drops {
     /** The total length of their records. */
     public long bytes() {
         return bytes;
+    }
+
+    public static long bytes(List<Drop> drops) {
+        long bytes = 0;
+        for (Drop drop : drops) {
+            bytes += drop.length();
+        }
+        return bytes;
+    }
+
+    /** Returns those with a higher sequence than this, oldest first. */
+    public List<Drop> after(long sequence) {
+        int first = list.size();
+        while (first > 0 && list.get(first - 1).sequence() > sequence) {
+            first--;
+        }
+        return list.subList(first, list.size());
     }
 
     /** The sequence of the newest one that is silent, or 0. */

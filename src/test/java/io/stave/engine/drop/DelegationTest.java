@@ -93,7 +93,7 @@ class DelegationTest extends DropStores {
             fill(store, "a", 30, 300);
             endSegment(store);
             purge(store);
-            time.now += Purger.MAX_IDLE_MERGE_NANOS;
+            time.now += Purge.MAX_IDLE_MERGE_NANOS;
             purge(store);
             assertEquals(0, store.stats().unfinishedDrops());
             assertEquals(0, store.stats().space().tombstoneBytes(), "the newer puts shadow the older ones");
@@ -105,7 +105,7 @@ class DelegationTest extends DropStores {
                     .map(SegmentStats::id)
                     .toList());
             purge(store);
-            time.now += Purger.MAX_IDLE_MERGE_NANOS;
+            time.now += Purge.MAX_IDLE_MERGE_NANOS;
             purge(store);
             assertEquals(0, store.stats().unfinishedDrops());
         }
@@ -114,14 +114,14 @@ class DelegationTest extends DropStores {
 
     /** A saved keydir may lack keys that they have released. */
     @Test
-    void dropsOfAnEarlierOpenRelyOnlyOnNewerOnesOfThatKind() {
-        List<Drop> drops = List.of(drop("c", 1), drop("d", 2), drop("a", 3), drop("e", 11));
+    void dropsOfAnEarlierOpenGetNoDelegate() {
         Delegation delegation = new Delegation(10);
+        Drop first = drop("c", 1);
+        delegation.begun(first);
+        delegation.begun(drop("d", 12));
 
-        assertEquals(drops.get(1), delegation.newer(drops.get(0), drops, drop -> true));
-        assertNull(delegation.newer(drops.get(1), drops, drop -> true));
-        assertNull(delegation.older(drops.get(1), drops, drop -> true));
-        assertEquals(drops.get(2), delegation.older(drops.get(3), drops, drop -> true));
+        assertNull(delegation.find(bytes("a"), drop("d", 2)));
+        assertEquals(first, delegation.find(bytes("a"), drop("e", 11)));
     }
 
     @Test

@@ -81,7 +81,7 @@ class PurgerTest extends DropStores {
             purge(store);
             assertEquals(1, store.stats().unfinishedDrops());
 
-            time.now += Purger.MAX_IDLE_MERGE_NANOS;
+            time.now += Purge.MAX_IDLE_MERGE_NANOS;
             purge(store);
             assertEquals(0, store.stats().unfinishedDrops());
         }
@@ -256,10 +256,10 @@ class PurgerTest extends DropStores {
             fill(store, "a", 2000, 1);
             try (Snapshot before = store.snapshot()) {
                 store.dropPrefix(bytes("a"));
-                for (int i = 0; i < Purger.MAX_UNFINISHED + 100; i++) {
+                for (int i = 0; i < DropLimit.MAX_COUNT + 100; i++) {
                     store.put(key("b", i), new byte[1]);
                     store.dropPrefix(key("b", i));
-                    assertTrue(store.stats().unfinishedDrops() <= Purger.MAX_UNFINISHED);
+                    assertTrue(store.stats().unfinishedDrops() <= DropLimit.MAX_COUNT);
                 }
                 assertTrue(store.stats().keys() > 1900);
                 assertEquals(2000, keys(before).size());

@@ -298,6 +298,20 @@ public final class Snapshots {
         return oldestSequence;
     }
 
+    /** The sequence of the newest open snapshot that is older than this sequence, or -1. */
+    public long newestSequenceBefore(long sequence) {
+        if (oldestSequence >= sequence) {
+            return -1;
+        }
+        lock.lock();
+        try {
+            OpenSnapshot newest = undo.newestBefore(sequence);
+            return newest == null ? -1 : newest.point().sequence();
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** Whether this many more keys can change while all snapshots stay far from their limit, and no handle is open. */
     public boolean canSpare(int keys) {
         return transactionCount == 0 && undo.bytes() + (long) keys * FingerprintTable.MAX_ENTRY_BYTES <= spareBytes;

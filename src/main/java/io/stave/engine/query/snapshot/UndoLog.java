@@ -146,6 +146,16 @@ final class UndoLog {
         return from - 1;
     }
 
+    /** Returns the newest snapshot with a lower sequence than this, or null. */
+    @Nullable
+    OpenSnapshot newestBefore(long sequence) {
+        int count = open.size();
+        if (count > 0 && snapshot(count - 1).point().sequence() >= sequence) {
+            count = oldest(point -> point.sequence() >= sequence);
+        }
+        return count == 0 ? null : snapshot(count - 1);
+    }
+
     /** Returns the index of the oldest snapshot that passes a test. The newest does, and all between them. */
     private int oldest(Predicate<SnapshotPoint> test) {
         int from = 0;

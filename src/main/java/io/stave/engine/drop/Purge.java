@@ -1,0 +1,212 @@
+package io.stave.engine.drop;
+
+import io.stave.engine.format.segment.Drop;
+import io.stave.engine.segments.Drops;
+import io.stave.engine.segments.Segment;
+import io.stave.internal.Bounds;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The progress of finishing one drop, or several that overlap. Their ranges are cut into disjoint parts, so a walk
+ * reads each key once, and they end together. A {@link Pass} takes the steps. Not thread-safe.
+ *
+ * <pre>
+ *   silent and large ──▶ RELEASE ──▶ merges delete dead segments ──┐
+ *   otherwise ─────────────────────────────────────────────────────┴──▶ TOMBSTONES ──▶ FINISHED
+ * </pre>
+ */
+final class Purge {
+
+    /** Merges get this long to remove the segments of released keys. The homes cannot be merged meanwhile. */
+    static final long MAX_MERGE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** They get no more time once they have removed nothing for this long. */
+    static final long MAX_IDLE_MERGE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    enum Phase {
+        /** The walk removes the keys from the keydir, which turns their records into garbage. */
+        RELEASE,
+        /** The walk writes a tombstone for each key that still has a put on disk. */
+        TOMBSTONES,
+        FINISHED
+    }
+
+    /** A range, and the newest drop of the purge that covers it. That one hides all that the others do there. */
+    static final class Part {
+        final Bounds range;
+        final Drop drop;
+
+        /** See {@link Delegation}. */
+        @Nullable
+        Drop delegate;
+
+        Part(Bounds range, Drop drop, @Nullable Drop delegate) {
+            this.range = range;
+            this.drop = drop;
+            this.delegate = delegate;
+        }
+    }
+
+    /** A place in a walk: the index of a part, and the key at which to continue, or null for its start. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record Position(int part, byte @Nullable [] key) {
+        static final Position START = new Position(0, null);
+    }
+
+    /** Oldest first. All or none are silent, and no open snapshot is between two of them. */
+    private final List<Drop> drops;
+
+    private final long bytes;
+    private List<Part> parts = List.of();
+    private Phase phase;
+
+    /** The keys before this position have their tombstones. */
+    private Position done = Position.START;
+
+    /** Where the current walk continues, or null at its end. */
+    private @Nullable Position next = done;
+
+    private long releasedKeys;
+    private boolean released;
+    private long releasedAt;
+
+    /** The step that waits for merges, if any. */
+    private HiddenKeys.@Nullable Cost waiting;
+
+    // The segments at the last check, the total length of those that are older than the drops, and when that fell.
+    private List<Segment> segments = List.of();
+    private long olderBytes = Long.MAX_VALUE;
+    private long shrankAt;
+
+    private boolean forced;
+
+    Purge(List<Drop> drops) {
+        this.drops = drops;
+        this.bytes = Drops.bytes(drops);
+        this.phase = oldest().silent() ? Phase.RELEASE : Phase.TOMBSTONES;
+    }
+
+    /** Cuts the ranges into parts, before the first step. */
+    void begin(Delegation delegation) {
+        List<Part> cut = new ArrayList<>();
+        for (Drops.Piece piece : Drops.pieces(drops)) {
+            cut.add(new Part(piece.range(), piece.drop(), delegation.find(piece.from(), oldest())));
+        }
+        parts = cut;
+        cut.forEach(part -> delegation.begun(part.drop));
+    }
+
+    List<Drop> drops() {
+        return drops;
+    }
+
+    Drop oldest() {
+        return drops.get(0);
+    }
+
+    Drop newest() {
+        return drops.get(drops.size() - 1);
+    }
+
+    /** The total length of the drops' records. */
+    long bytes() {
+        return bytes;
+    }
+
+    List<Part> parts() {
+        return parts;
+    }
+
+    Phase phase() {
+        return phase;
+    }
+
+    // ---- walks
+
+    Position next() {
+        return Objects.requireNonNull(next);
+    }
+
+    /** Whether this step is all that is left. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
+    boolean consistsOf(HiddenKeys step) {
+        return next == done && step.end() == null;
+    }
+
+    /** Advances past a step whose keys were released. */
+    void released(HiddenKeys step, long now) {
+        releasedKeys += step.count();
+        next = step.end();
+        if (next == null) {
+            phase = Phase.TOMBSTONES;
+            next = done;
+            released = true;
+            releasedAt = now;
+            shrankAt = now;
+        }
+    }
+
+    /** Advances past a step whose tombstones were published. */
+    void wrote(HiddenKeys step) {
+        next = step.end();
+        if (next == null) {
+            phase = Phase.FINISHED;
+        } else {
+            done = next;
+        }
+    }
+
+    boolean isReleased() {
+        return released;
+    }
+
+    // ---- waiting
+
+    HiddenKeys.@Nullable Cost waiting() {
+        return waiting;
+    }
+
+    void setWaiting(HiddenKeys.@Nullable Cost step) {
+        waiting = step;
+    }
+
+    /** Whether the segments that are older than the drops have shrunk since the last call. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
+    boolean olderSegmentsShrank(List<Segment> current, long now) {
+        if (current == segments) {
+            return false;
+        }
+        segments = current;
+        long length = 0;
+        for (Segment segment : current) {
+            length += segment.maxSequence() < newest().sequence() ? segment.length() : 0;
+        }
+        boolean shrank = length < olderBytes;
+        shrankAt = shrank ? now : shrankAt;
+        olderBytes = length;
+        return shrank;
+    }
+
+    /** Whether merges may yet remove more of the released puts. */
+    boolean mayBeMerged(long now) {
+        return !forced && now - releasedAt < MAX_MERGE_NANOS && now - shrankAt < MAX_IDLE_MERGE_NANOS;
+    }
+
+    /** Makes it wait for neither snapshots nor merges from now on. */
+    void force() {
+        forced = true;
+    }
+
+    boolean isForced() {
+        return forced;
+    }
+
+    /** Roughly the number of keys that {@link #force} would cost a tombstone or an undo entry. */
+    long keysAtStake() {
+        return releasedKeys;
+    }
+}
