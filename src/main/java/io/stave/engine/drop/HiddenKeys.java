@@ -8,6 +8,7 @@ import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.query.range.LiveKeys;
 import io.stave.engine.query.range.MergedKeys;
+import io.stave.engine.query.snapshot.SeenRecords;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.write.KeydirUpdater;
@@ -39,12 +40,22 @@ final class HiddenKeys {
      */
     record Cost(boolean worthMerging) {}
 
+    /** The puts that were left in the keydir because a snapshot sees them. */
+    record Withheld(long keys, long newestSequence) {
+        static final Withheld NONE = new Withheld(0, 0);
+
+        Withheld plus(Withheld other) {
+            return new Withheld(keys + other.keys, Math.max(newestSequence, other.newestSequence));
+        }
+    }
+
     private final Drop newest;
     private final int maxKeys;
     private final List<Put> puts = new ArrayList<>();
     private int keys;
     private int bytes;
     private @Nullable Position end;
+    private Withheld withheld = Withheld.NONE;
 
     @SuppressWarnings("UnusedVariable")
     private long prefetched; // keeps the prefetch loads from being optimized away
@@ -103,6 +114,27 @@ final class HiddenKeys {
             puts.add(new Put(KeyBytes.of(record.key()), record.segment(), record.offset(), record.sequence(), part));
         }
         return true;
+    }
+
+    /** Leaves out the keys whose removal from the keydir would take an undo entry. */
+    void withhold(SeenRecords seen, ReadPath reads) {
+        Location at = new Location();
+        puts.removeIf(put -> {
+            if (!seen.include(put.key, put.sequence)) {
+                return false;
+            }
+            Fingerprint fingerprint = reads.fingerprint(put.key);
+            if (!reads.findPublished(fingerprint.high, fingerprint.low, put.key, at)
+                    || !reads.drops().hide(put.key, at, reads.liveSegments())) {
+                return false;
+            }
+            withheld = withheld.plus(new Withheld(1, put.sequence));
+            return true;
+        });
+    }
+
+    Withheld withheld() {
+        return withheld;
     }
 
     /**

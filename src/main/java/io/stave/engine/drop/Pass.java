@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One step each for the oldest purges that can proceed, and for the next queued ones. The first step finishes a small
- * drop, which therefore does not wait for large ones. A pass decides what a purge waits for. Not thread-safe.
+ * drop, which therefore does not wait for large ones. Not thread-safe.
+ *
+ * <p>A pass also decides what a purge waits for. A key that an older snapshot sees is <em>withheld</em>, since removing
+ * it would take an undo entry, and a walk that has withheld keys leaves its purge <em>postponed</em>.
  */
 final class Pass {
 
@@ -71,7 +74,7 @@ final class Pass {
 
     /** Works on the purges that have a drop up to this sequence. Returns whether any got further. */
     boolean run(PurgeQueue purges, long lastSequence) {
-        purges.update(reads.drops(), snapshots::newestSequenceBefore);
+        purges.update(reads.drops(), drop -> snapshots.seenBefore(drop).sequence());
         try {
             continueBegun(purges, lastSequence);
             beginQueued(purges, lastSequence);
@@ -103,11 +106,7 @@ final class Pass {
     private void beginQueued(PurgeQueue purges, long lastSequence) {
         resetLimits();
         for (Purge purge; isWithinLimits() && (purge = purges.begin(lastSequence)) != null; ) {
-            if (isStalled(purge)) {
-                stalled.add(purge);
-            } else {
-                boolean unused = tryStep(purge);
-            }
+            boolean unused = tryStep(purge);
         }
     }
 
@@ -127,6 +126,9 @@ final class Pass {
         context.ensureOpen.run();
         try {
             HiddenKeys step = HiddenKeys.find(context.queries.keys(), purge, stepKeys);
+            if (!ignoresSnapshots(purge)) {
+                step.withhold(snapshots.seenBefore(purge.oldest().sequence()), reads);
+            }
             if (!take(purge, step)) {
                 return false;
             }
@@ -187,7 +189,10 @@ final class Pass {
     // ---- waiting
 
     private boolean isStalled(Purge purge) {
-        if (isPostponed(purge)) {
+        if (purge.withheld().keys() > 0 && (ignoresSnapshots(purge) || isWithheldInVain(purge))) {
+            purge.restartWalk();
+        }
+        if (purge.isPostponed()) {
             return true;
         }
         // Reading the same keys again in each pass would slow down the release of a newer drop.
@@ -200,10 +205,14 @@ final class Pass {
     }
 
     /** Followers wait for the tombstones, so those go ahead while snapshots can spare the memory. */
-    private boolean isPostponed(Purge purge) {
-        return !purge.isForced()
-                && snapshots.oldestSequence() < purge.oldest().sequence()
-                && (purge.oldest().silent() || !snapshots.canSpare(2 * stepKeys));
+    private boolean ignoresSnapshots(Purge purge) {
+        return purge.isForced() || (!purge.oldest().silent() && snapshots.canSpare(2 * stepKeys));
+    }
+
+    /** Whether no snapshot that saw one of the withheld keys is open any more. */
+    private boolean isWithheldInVain(Purge purge) {
+        return snapshots.seenBefore(purge.oldest().sequence()).sequence()
+                < purge.withheld().newestSequence();
     }
 
     /** Whether the tombstones of a step should wait for merges, which may make them unnecessary. */
@@ -221,8 +230,7 @@ final class Pass {
         if (!DropLimit.isCrowded(count, stalled.stream().mapToLong(Purge::bytes).sum())) {
             return false;
         }
-        stalled.sort(Comparator.comparingLong(Purge::keysAtStake)
-                .thenComparing(purge -> -purge.oldest().sequence()));
+        stalled.sort(Comparator.comparingLong(Purge::keysAtStake));
         stalled.subList(0, (stalled.size() + 1) / 2).forEach(Purge::force);
         return true;
     }

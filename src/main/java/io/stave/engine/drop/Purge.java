@@ -1,5 +1,6 @@
 package io.stave.engine.drop;
 
+import io.stave.engine.drop.HiddenKeys.Withheld;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.Segment;
@@ -69,6 +70,9 @@ final class Purge {
 
     /** Where the current walk continues, or null at its end. */
     private @Nullable Position next = done;
+
+    /** What the current walk has left for snapshots. */
+    private Withheld withheld = Withheld.NONE;
 
     private long releasedKeys;
     private boolean released;
@@ -140,8 +144,7 @@ final class Purge {
     /** Advances past a step whose keys were released. */
     void released(HiddenKeys step, long now) {
         releasedKeys += step.count();
-        next = step.end();
-        if (next == null) {
+        if (advance(step) && next == null) {
             phase = Phase.TOMBSTONES;
             next = done;
             released = true;
@@ -152,12 +155,37 @@ final class Purge {
 
     /** Advances past a step whose tombstones were published. */
     void wrote(HiddenKeys step) {
-        next = step.end();
+        if (!advance(step)) {
+            return;
+        }
         if (next == null) {
             phase = Phase.FINISHED;
         } else {
             done = next;
         }
+    }
+
+    /** Returns whether the walk has dealt with all keys so far. */
+    private boolean advance(HiddenKeys step) {
+        next = step.end();
+        withheld = withheld.plus(step.withheld());
+        return withheld.keys() == 0;
+    }
+
+    /** Goes back to the first step that has withheld keys, or to the start of the release. */
+    void restartWalk() {
+        next = done;
+        withheld = Withheld.NONE;
+        waiting = null;
+    }
+
+    Withheld withheld() {
+        return withheld;
+    }
+
+    /** Whether the walk has ended, but has withheld keys. */
+    boolean isPostponed() {
+        return next == null && withheld.keys() > 0;
     }
 
     boolean isReleased() {
@@ -207,6 +235,6 @@ final class Purge {
 
     /** Roughly the number of keys that {@link #force} would cost a tombstone or an undo entry. */
     long keysAtStake() {
-        return releasedKeys;
+        return isPostponed() ? withheld.keys() : releasedKeys;
     }
 }

@@ -293,28 +293,26 @@ public final class Snapshots {
         return counters.stats(count, count == 0 ? 0 : System.nanoTime() - oldest);
     }
 
-    /** The sequence of the oldest open snapshot, or {@link Long#MAX_VALUE}. */
-    public long oldestSequence() {
-        return oldestSequence;
-    }
-
-    /** The sequence of the newest open snapshot that is older than this sequence, or -1. */
-    public long newestSequenceBefore(long sequence) {
+    /** Returns what the open snapshots with a lower sequence than this may see. */
+    public SeenRecords seenBefore(long sequence) {
         if (oldestSequence >= sequence) {
-            return -1;
+            return SeenRecords.NONE;
         }
         lock.lock();
         try {
             OpenSnapshot newest = undo.newestBefore(sequence);
-            return newest == null ? -1 : newest.point().sequence();
+            return newest == null
+                    ? SeenRecords.NONE
+                    : new SeenRecords(
+                            newest.point().sequence(), undo.snapshot(0).point().drops());
         } finally {
             lock.unlock();
         }
     }
 
-    /** Whether this many more keys can change while all snapshots stay far from their limit, and no handle is open. */
+    /** Whether this many more keys can change while all snapshots stay far from their limit. */
     public boolean canSpare(int keys) {
-        return transactionCount == 0 && undo.bytes() + (long) keys * FingerprintTable.MAX_ENTRY_BYTES <= spareBytes;
+        return undo.bytes() + (long) keys * FingerprintTable.MAX_ENTRY_BYTES <= spareBytes;
     }
 
     public boolean anyOpen() {
