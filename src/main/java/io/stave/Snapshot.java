@@ -163,7 +163,10 @@ public interface Snapshot extends AutoCloseable, ReadView {
         throw new UnsupportedOperationException("this snapshot does not support range scans");
     }
 
-    /** {@return the bytes of merged segments that this snapshot keeps on disk, possibly shared with other snapshots} */
+    /**
+     * {@return the bytes that this snapshot keeps on disk, possibly shared with other snapshots} They are those of
+     * merged segments, and those that a later drop cannot free yet because this snapshot sees its keys.
+     */
     long pinnedBytes();
 
     /**

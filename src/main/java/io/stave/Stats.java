@@ -187,7 +187,8 @@ public record Stats(
      * @param mappedBytes bytes of segments mapped for reading. This is address space; the operating system decides how
      *     much is resident
      * @param pinnedBytes bytes of merged segments that snapshots or reads still hold, or that are about to be deleted,
-     *     in addition to {@code diskBytes}
+     *     in addition to {@code diskBytes}. It also includes the part of {@code diskBytes} that cannot be freed because
+     *     a snapshot delays a drop
      * @param linkedBytes the part of {@code diskBytes} that has another hard link, as in a checkpoint, so that a merge
      *     cannot free it. Up to a second old, and 0 on Windows. Since 0.7
      * @since 0.1

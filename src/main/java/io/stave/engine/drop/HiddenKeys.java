@@ -31,7 +31,7 @@ final class HiddenKeys {
     /** The most that one step reads of the newer segments, in multiples of its own size. */
     private static final int NEWER_STEPS = 4;
 
-    private record Put(KeyBytes key, int segment, int offset, long sequence, Part part) {}
+    private record Put(KeyBytes key, int segment, int offset, int length, long sequence, Part part) {}
 
     /**
      * What the tombstones of a step are weighed by.
@@ -40,12 +40,16 @@ final class HiddenKeys {
      */
     record Cost(boolean worthMerging) {}
 
-    /** The puts that were left in the keydir because a snapshot sees them. */
-    record Withheld(long keys, long newestSequence) {
-        static final Withheld NONE = new Withheld(0, 0);
+    /**
+     * The puts that were left in the keydir because a snapshot sees them.
+     *
+     * @param bytes their total length, without those that an older drop counts
+     */
+    record Withheld(long keys, long bytes, long newestSequence) {
+        static final Withheld NONE = new Withheld(0, 0, 0);
 
         Withheld plus(Withheld other) {
-            return new Withheld(keys + other.keys, Math.max(newestSequence, other.newestSequence));
+            return new Withheld(keys + other.keys, bytes + other.bytes, Math.max(newestSequence, other.newestSequence));
         }
     }
 
@@ -111,7 +115,7 @@ final class HiddenKeys {
         keys++;
         bytes += record.key().length;
         if (!record.tombstone() && record.sequence() < part.drop.sequence()) {
-            puts.add(new Put(KeyBytes.of(record.key()), record.segment(), record.offset(), record.sequence(), part));
+            puts.add(new Put(KeyBytes.of(record.key()), record.segment(), record.offset(), record.length(), record.sequence(), part));
         }
         return true;
     }
@@ -128,7 +132,9 @@ final class HiddenKeys {
                     || !reads.drops().hide(put.key, at, reads.liveSegments())) {
                 return false;
             }
-            withheld = withheld.plus(new Withheld(1, put.sequence));
+            Drop older = put.part.older;
+            boolean counted = older != null && put.sequence < older.sequence() && older.range().contains(put.key.array());
+            withheld = withheld.plus(new Withheld(1, counted ? 0 : put.length, put.sequence));
             return true;
         });
     }

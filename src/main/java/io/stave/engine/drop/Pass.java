@@ -5,8 +5,10 @@ import io.stave.engine.drop.Purge.Phase;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.log.EngineContext;
 import io.stave.engine.query.Queries;
+import io.stave.engine.query.snapshot.DelayedDrop;
 import io.stave.engine.query.snapshot.Snapshots;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.segments.Segment;
 import io.stave.engine.write.KeydirUpdater;
 import io.stave.engine.write.WriteQueue;
 import java.util.ArrayList;
@@ -26,6 +28,10 @@ final class Pass {
     // A pass continues purges up to these limits, and then begins others up to the same.
     private static final int MAX_PURGES = 256;
     private static final int MAX_FULL_STEPS = 8;
+
+    // The homes of postponed drops may hold this many segments of garbage, or 1/N of the live bytes if that is more.
+    static final int MAX_DELAYED_SEGMENTS = 4;
+    private static final int MAX_DELAYED_DIVISOR = 4;
 
     enum Mode {
         BACKGROUND,
@@ -81,6 +87,7 @@ final class Pass {
             tombstones.write();
         } finally {
             purges.passed(stepped);
+            snapshots.setDelayedDrops(delayed(purges.begun()));
         }
         boolean worked = relieve() || !stepped.isEmpty();
         worked |= writeEnds(purges, worked) || purges.hasDeferredWork();
@@ -223,16 +230,35 @@ final class Pass {
                 && (mode == Mode.BEFORE_MERGE || purge.mayBeMerged(now()));
     }
 
-    /** Among too many stalled purges, forces the cheaper half. That usually spares the large ones. */
+    /**
+     * If the stalled purges are too many, or keep too much garbage from merges, forces the cheaper half. That usually
+     * spares the large ones.
+     */
     private boolean relieve() {
         stalled.removeIf(Purge::isForced);
         long count = stalled.stream().mapToLong(purge -> purge.drops().size()).sum();
         if (!DropLimit.isCrowded(count, stalled.stream().mapToLong(Purge::bytes).sum())) {
-            return false;
+            stalled.removeIf(purge -> !purge.isPostponed());
+            if (stalled.isEmpty() || !delaysTooMuchGarbage(stalled)) {
+                return false;
+            }
         }
         stalled.sort(Comparator.comparingLong(Purge::keysAtStake));
         stalled.subList(0, (stalled.size() + 1) / 2).forEach(Purge::force);
         return true;
+    }
+
+    private boolean delaysTooMuchGarbage(List<Purge> postponed) {
+        long live = reads.segments().stream().mapToLong(Segment::liveBytes).sum();
+        long limit = Math.max(MAX_DELAYED_SEGMENTS * context.store.sizing().now(), live / MAX_DELAYED_DIVISOR);
+        return DelayedDrop.garbageInHomes(delayed(postponed), reads.liveSegments()) > limit;
+    }
+
+    private static List<DelayedDrop> delayed(List<Purge> purges) {
+        return purges.stream()
+                .filter(purge -> purge.withheld().keys() > 0)
+                .map(Purge::delayed)
+                .toList();
     }
 
     private long now() {

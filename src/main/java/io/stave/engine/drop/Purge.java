@@ -2,12 +2,14 @@ package io.stave.engine.drop;
 
 import io.stave.engine.drop.HiddenKeys.Withheld;
 import io.stave.engine.format.segment.Drop;
+import io.stave.engine.query.snapshot.DelayedDrop;
 import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.Segment;
 import io.stave.internal.Bounds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +43,9 @@ final class Purge {
         final Bounds range;
         final Drop drop;
 
+        /** The older drop that was its delegate at first, if any. */
+        final @Nullable Drop older;
+
         /** See {@link Delegation}. */
         @Nullable
         Drop delegate;
@@ -48,6 +53,7 @@ final class Purge {
         Part(Bounds range, Drop drop, @Nullable Drop delegate) {
             this.range = range;
             this.drop = drop;
+            this.older = delegate;
             this.delegate = delegate;
         }
     }
@@ -63,6 +69,7 @@ final class Purge {
 
     private final long bytes;
     private List<Part> parts = List.of();
+    private Set<Long> homes = Set.of();
     private Phase phase;
 
     /** The keys before this position have their tombstones. */
@@ -181,6 +188,14 @@ final class Purge {
 
     Withheld withheld() {
         return withheld;
+    }
+
+    /** Returns the space that the withheld keys keep in use. */
+    DelayedDrop delayed() {
+        if (homes.isEmpty()) {
+            homes = Drops.homes(drops);
+        }
+        return new DelayedDrop(newest().sequence(), withheld.bytes(), homes);
     }
 
     /** Whether the walk has ended, but has withheld keys. */

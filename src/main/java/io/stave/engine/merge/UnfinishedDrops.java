@@ -1,6 +1,6 @@
 package io.stave.engine.merge;
 
-/** What an explicit merge needs from the drops. Both methods skip those that a snapshot postpones. */
+/** What an explicit merge needs from the drops. Both methods leave the keys that a snapshot sees. */
 public interface UnfinishedDrops {
 
     /** Turns the records that they hide into garbage. */

@@ -214,7 +214,11 @@ public final class Drops {
 
     /** The ids of the segments that must not be merged. */
     public Set<Long> homes() {
-        return list.stream().map(Drop::segmentId).collect(Collectors.toSet());
+        return homes(list);
+    }
+
+    public static Set<Long> homes(List<Drop> drops) {
+        return drops.stream().map(Drop::segmentId).collect(Collectors.toSet());
     }
 
     /**

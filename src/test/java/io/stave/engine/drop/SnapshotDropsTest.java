@@ -102,6 +102,50 @@ class SnapshotDropsTest extends DropStores {
         }
     }
 
+    @Test
+    void garbageThatPostponedDropsKeepIsBoundedAndLargeOnesAreSpared() {
+        try (Stave store = open()) {
+            fill(store, "large", 300, 1);
+            fill(store, "small", 30, 1);
+            try (Snapshot report = store.snapshot()) {
+                store.dropPrefix(bytes("large"));
+                for (int round = 0; round < 30; round++) {
+                    fill(store, "hot", 10, 380);
+                    store.dropPrefix(key("small", round));
+                    store.merge();
+
+                    long garbage = store.stats().space().deadBytes();
+                    assertTrue(garbage <= (Pass.MAX_DELAYED_SEGMENTS + 1) * SEGMENT, garbage + " bytes");
+                }
+                assertTrue(store.stats().keys() >= 300);
+                assertEquals(330, keys(report).size());
+            }
+        }
+    }
+
+    @Test
+    void pinnedBytesShowTheDelayedSpaceOnce() {
+        try (Stave store = open()) {
+            fill(store, "a", 100, 300);
+            long dropped = store.stats().space().liveBytes();
+            Snapshot before = store.snapshot();
+            for (int swap = 0; swap < 3; swap++) {
+                store.dropPrefix(bytes("a"));
+                purge(store);
+                fill(store, "a" + swap + "-", 20, 1);
+            }
+            try (Snapshot after = store.snapshot()) {
+                long pinned = before.pinnedBytes();
+
+                assertTrue(pinned >= dropped && pinned <= dropped + SEGMENT, pinned + " for " + dropped);
+                assertEquals(pinned, store.stats().space().pinnedBytes());
+                assertEquals(0, after.pinnedBytes());
+                before.close();
+                assertEquals(0, store.stats().space().pinnedBytes());
+            }
+        }
+    }
+
     private void assertNoKeyReturns() {
         try (Stave recovered = open(disk.afterCrash(CrashState.everything()), OPTIONS)) {
             assertEquals(List.of(), keys(recovered));

@@ -24,6 +24,7 @@ import io.stave.engine.segments.PinnedFiles;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.write.Publication;
 import io.stave.engine.write.Publication.LogEnd;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -61,6 +62,7 @@ public final class Snapshots {
     private volatile long oldestTransactionNanos;
 
     private volatile SegmentSet listed = new SegmentSet(List.of());
+    private volatile List<DelayedDrop> delayedDrops = List.of();
 
     @GuardedBy("lock")
     private boolean closed;
@@ -319,9 +321,29 @@ public final class Snapshots {
         return openCount > 0;
     }
 
-    /** The total length of the replaced segments that this snapshot holds, possibly along with others. */
+    /** The replaced segments that this snapshot holds, and the drops that it delays, possibly along with others. */
     long pinnedBytes(OpenSnapshot snapshot) {
-        return files.segmentBytes(snapshot::covers);
+        return files.segmentBytes(snapshot::covers) + delayedBytes(snapshot.point().sequence());
+    }
+
+    /** Replaces the list of the drops that snapshots hold up. */
+    public void setDelayedDrops(List<DelayedDrop> drops) {
+        delayedDrops = drops;
+    }
+
+    /** The disk space that merges could free if no snapshot held up a drop. */
+    public long delayedBytes() {
+        return delayedBytes(oldestSequence);
+    }
+
+    private long delayedBytes(long snapshotSequence) {
+        List<DelayedDrop> later = new ArrayList<>(delayedDrops);
+        later.removeIf(drop -> drop.sequence() <= snapshotSequence);
+        long bytes = DelayedDrop.garbageInHomes(later, store.segments());
+        for (DelayedDrop drop : later) {
+            bytes += drop.recordBytes();
+        }
+        return bytes;
     }
 
     /** The memory of the undo entries that this snapshot sees, possibly along with others. */
