@@ -4,6 +4,7 @@ import io.stave.engine.common.KeyBytes;
 import io.stave.engine.drop.Purge.Part;
 import io.stave.engine.drop.Purge.Position;
 import io.stave.engine.format.segment.Drop;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.query.range.LiveKeys;
@@ -36,9 +37,10 @@ final class HiddenKeys {
     /**
      * What the tombstones of a step are weighed by.
      *
+     * @param bytes about the disk space that they take, with their hint entries
      * @param worthMerging whether merges could remove enough of the puts to make waiting cheaper than tombstones
      */
-    record Cost(boolean worthMerging) {}
+    record Cost(long bytes, boolean worthMerging) {}
 
     /**
      * The puts that were left in the keydir because a snapshot sees them.
@@ -183,11 +185,13 @@ final class HiddenKeys {
     }
 
     Cost cost() {
+        long length = 0;
         int outsideHome = 0;
         for (Put put : puts) {
+            length += 2L * RecordFormat.length(put.key.length(), 0, false);
             outsideHome += put.segment == (int) put.part.drop.segmentId() ? 0 : 1;
         }
-        return new Cost(outsideHome > maxKeys / 8);
+        return new Cost(length, outsideHome > maxKeys / 8);
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.stave.engine.drop;
 
 import io.stave.CorruptionException;
+import io.stave.DiskRoom;
 import io.stave.engine.drop.Purge.Phase;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.log.EngineContext;
@@ -11,6 +12,7 @@ import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.write.KeydirUpdater;
 import io.stave.engine.write.WriteQueue;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -35,6 +37,8 @@ final class Pass {
 
     enum Mode {
         BACKGROUND,
+        /** A new drop waits, so the purges may use up the space for deletes. */
+        ADMISSION,
         /** An explicit merge follows, so the purges leave to it what it can remove. */
         BEFORE_MERGE,
         /** That merge has run, so the purges wait for no other. */
@@ -44,6 +48,7 @@ final class Pass {
     /**
      * What all passes work with.
      *
+     * @param automaticMerges whether merges run without a call
      * @param madeGarbage called when merges have new work
      * @param ensureOpen throws if the work is cancelled
      */
@@ -52,6 +57,7 @@ final class Pass {
             Queries queries,
             WriteQueue queue,
             KeydirUpdater keydir,
+            boolean automaticMerges,
             Runnable madeGarbage,
             Runnable ensureOpen) {}
 
@@ -64,6 +70,7 @@ final class Pass {
     private final List<Purge> stepped = new ArrayList<>();
     private final List<Purge> stalled = new ArrayList<>();
     private @Nullable CorruptionException unreadable;
+    private @Nullable DiskRoom room;
 
     // What is left of the limits.
     private int purgesLeft;
@@ -158,16 +165,28 @@ final class Pass {
         if (!releases) {
             step.omitRewritten(context.queries.keys());
         }
-        if (mustWait(purge, step.cost())) {
-            purge.setWaiting(step.cost());
+        HiddenKeys.Cost cost = step.cost();
+        room = null; // tombstones may have been written since
+        if (!mustWait(purge, cost)) {
+            tombstones.add(step, () -> purge.wrote(step));
+        } else if (purge.isReleased()) {
+            purge.setWaiting(cost);
             stalled.add(purge);
             return false;
+        } else if (releases) {
+            release(purge, step);
+        } else {
+            purge.switchToRelease();
         }
-        tombstones.add(step, () -> purge.wrote(step));
         return true;
     }
 
     private void release(Purge purge, HiddenKeys step) {
+        if (!purge.oldest().silent()) {
+            // For all drops, which spares the others a MANIFEST each (I14).
+            List<Drop> unfinished = reads.drops().list();
+            context.store.manifestEditor().giveUpChanges(unfinished.get(unfinished.size() - 1).sequence());
+        }
         step.release(reads, context.keydir);
         purge.released(step, now());
         if (step.end() == null) {
@@ -224,10 +243,35 @@ final class Pass {
 
     /** Whether the tombstones of a step should wait for merges, which may make them unnecessary. */
     private boolean mustWait(Purge purge, HiddenKeys.Cost cost) {
-        return purge.isReleased()
-                && cost.worthMerging()
-                && mode != Mode.AFTER_MERGE
-                && (mode == Mode.BEFORE_MERGE || purge.mayBeMerged(now()));
+        if (cost.bytes() == 0 || mode == Mode.AFTER_MERGE) {
+            return false;
+        }
+        boolean mayBeMerged = purge.isReleased() && (mode == Mode.BEFORE_MERGE || purge.mayBeMerged(now()));
+        return (mayBeMerged && cost.worthMerging()) || mustSaveSpace(purge, cost);
+    }
+
+    /**
+     * Tombstones free nothing by themselves. So where puts have no room, they take the space for deletes only if no
+     * merge is going to remove their puts, and then leave half of it to the application.
+     */
+    private boolean mustSaveSpace(Purge purge, HiddenKeys.Cost cost) {
+        if (mode == Mode.ADMISSION || room().spareBytes() >= cost.bytes()) {
+            return false;
+        }
+        return mode == Mode.BEFORE_MERGE
+                || room().level() == DiskRoom.Level.EXHAUSTED
+                || (cost.worthMerging() && !(purge.isReleased() && context.automaticMerges));
+    }
+
+    private DiskRoom room() {
+        if (room == null) {
+            try {
+                room = context.store.space().room();
+            } catch (IOException e) {
+                room = new DiskRoom(DiskRoom.Level.AMPLE, Long.MAX_VALUE, Long.MAX_VALUE); // the write will report it
+            }
+        }
+        return room;
     }
 
     /**

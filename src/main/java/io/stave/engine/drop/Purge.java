@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  *   silent and large ──▶ RELEASE ──▶ merges delete dead segments ──┐
  *   otherwise ─────────────────────────────────────────────────────┴──▶ TOMBSTONES ──▶ FINISHED
  * </pre>
+ *
+ * A purge whose tombstones do not fit on the disk goes back to {@code RELEASE}.
  */
 final class Purge {
 
@@ -184,6 +186,12 @@ final class Purge {
         next = done;
         withheld = Withheld.NONE;
         waiting = null;
+    }
+
+    /** Starts to release the keys that have no tombstones yet. */
+    void switchToRelease() {
+        phase = Phase.RELEASE;
+        restartWalk();
     }
 
     Withheld withheld() {

@@ -2,6 +2,7 @@ package io.stave.engine.drop;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.DiskRoom;
+import io.stave.MergePolicy;
 import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
@@ -11,12 +12,14 @@ import io.stave.engine.drop.Pass.Mode;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.EngineContext;
 import io.stave.engine.merge.UnfinishedDrops;
 import io.stave.engine.query.Queries;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.segments.Drops;
+import io.stave.engine.segments.SegmentAppender;
 import io.stave.engine.write.DropAdmission;
 import io.stave.engine.write.KeydirUpdater;
 import io.stave.engine.write.WriteQueue;
@@ -37,11 +40,15 @@ import java.util.concurrent.TimeUnit;
  */
 public final class Purger implements DropAdmission, UnfinishedDrops {
 
+    /** On a nearly full disk, a home starts with at most 1/N of a segment's length in puts. */
+    private static final int HOME_DIVISOR = 32;
+
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final EngineContext store;
     private final ReadPath reads;
+    private final ActiveLog log;
     private final KeydirLoad load;
     private final Pass.Context context;
     private final DropLimit limit = new DropLimit();
@@ -64,12 +71,15 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
             Queries queries,
             WriteQueue queue,
             KeydirUpdater keydir,
+            ActiveLog log,
             KeydirLoad load,
+            MergePolicy policy,
             Runnable madeGarbage) {
         this.store = store;
         this.reads = store.reads();
+        this.log = log;
         this.load = load;
-        this.context = new Pass.Context(store, queries, queue, keydir, madeGarbage, this::ensureOpen);
+        this.context = new Pass.Context(store, queries, queue, keydir, policy.isAutomatic(), madeGarbage, this::ensureOpen);
         this.purges = new PurgeQueue(queue.lastSequence());
         this.worker = store.worker("stave-drop", this::work);
     }
@@ -92,13 +102,29 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
     public boolean admit() {
         while (limit.isReached(reads.drops())) {
             load.await();
-            boolean unused = pass(Mode.BACKGROUND, Long.MAX_VALUE);
+            boolean unused = pass(Mode.ADMISSION, Long.MAX_VALUE);
         }
+        boolean followed = store.manifestEditor().retention().isOn();
+        if (!isDiskLow()) {
+            return !followed;
+        }
+        // The keys in a drop's home need tombstones before any merge can free them, and those might never fit.
+        if (log.unsealed().stream().anyMatch(this::isTooLongForAHome)) {
+            context.queue().atBarrier(log::roll);
+        }
+        return true;
+    }
+
+    private boolean isDiskLow() {
         try {
-            return !store.manifestEditor().retention().isOn() || store.space().pressure() != DiskRoom.Level.AMPLE;
+            return store.space().pressure() != DiskRoom.Level.AMPLE;
         } catch (IOException e) {
             return false; // the write will report it
         }
+    }
+
+    private boolean isTooLongForAHome(SegmentAppender unsealed) {
+        return unsealed.segment().liveBytes() > store.sizing().now() / HOME_DIVISOR;
     }
 
     @Override

@@ -177,6 +177,20 @@ public final class ManifestEditor {
         }
     }
 
+    /** Durably records that the change feed may lack deletes up to this sequence. */
+    public void giveUpChanges(long sequence) {
+        mutex.lock();
+        try {
+            RetentionState recorded = manifest.retention();
+            if (recorded == null || recorded.from() < sequence) {
+                retention.dropping(sequence);
+                edit(Manifest::next);
+            }
+        } finally {
+            mutex.unlock();
+        }
+    }
+
     /** Makes {@link #noteFollowed} a no-op, since cursors may not have noticed yet that the store is closing. */
     public void ignoreFollowers() {
         mutex.lock();
