@@ -61,7 +61,6 @@ public final class WritePath {
                 storage.liveBlobs,
                 storage.publication,
                 listener,
-                storage.reads::drops,
                 hints::supersede);
         this.controller = new MergeController(
                 storage.segments,

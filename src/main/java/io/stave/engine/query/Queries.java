@@ -3,6 +3,7 @@ package io.stave.engine.query;
 import io.stave.Snapshot;
 import io.stave.Stats;
 import io.stave.engine.common.KeydirMemory;
+import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.summary.Summary;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.Location;
@@ -18,16 +19,19 @@ import io.stave.engine.query.size.SpaceSizes;
 import io.stave.engine.query.snapshot.SnapshotHandle;
 import io.stave.engine.query.snapshot.Snapshots;
 import io.stave.engine.read.ReadContext;
+import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.PinnedFiles;
 import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.write.Publication;
 import io.stave.engine.write.PublicationListener;
 import io.stave.internal.Bounds;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The snapshots, range scans and counts of a writable store. Passes each published write on to them. */
 public final class Queries implements PublicationListener {
 
+    private final ReadPath reads;
     private final Snapshots snapshots;
     private final RangeIndex index;
     private final BulkFill bulkFill;
@@ -44,6 +48,7 @@ public final class Queries implements PublicationListener {
             Reclaimer reclaimer,
             long snapshotBytes) {
         TableMemory memory = new KeydirMemory(store.directory(), reclaimer::retire);
+        this.reads = store.reads();
         this.snapshots = new Snapshots(store, reading, publication, files, memory, snapshotBytes);
         this.index = new RangeIndex(
                 publication.lock(), publication::published, store.settings().index());
@@ -64,7 +69,7 @@ public final class Queries implements PublicationListener {
     }
 
     private long size(Bounds bounds) {
-        return sizes.size(bounds.from(), bounds.to(), this::snapshot);
+        return sizes.size(bounds.from(), bounds.to(), keys, this::snapshot);
     }
 
     /** The source of the store's own range scans. */
@@ -119,7 +124,6 @@ public final class Queries implements PublicationListener {
         index.publishing(group);
         for (int i = 0; i < group.dropped().size(); i++) {
             index.dropping(group.dropped().get(i).range());
-            sizes.dropping(group.dropped().get(i).range());
         }
     }
 
@@ -136,6 +140,10 @@ public final class Queries implements PublicationListener {
     @Override
     public void published(GroupRecords group) {
         index.published(group);
+        if (group.hasDropRecords()) {
+            List<Drop> unfinished = reads.drops().list();
+            sizes.dropsChanged(unfinished.subList(unfinished.size() - group.dropped().size(), unfinished.size()));
+        }
     }
 
     @Override

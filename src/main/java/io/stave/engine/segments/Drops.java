@@ -111,6 +111,11 @@ public final class Drops {
         return merged;
     }
 
+    /** Sorted and disjoint. Must not be modified. */
+    public List<Piece> pieces() {
+        return pieces;
+    }
+
     public boolean isEmpty() {
         return list.isEmpty();
     }

@@ -33,7 +33,6 @@ public final class KeydirUpdater {
     private final Publication publication;
     private final Mutex lock;
     private final PublicationListener listener;
-    private final Supplier<Drops> drops;
     private final IntConsumer superseded;
     private final LongAdder copies = new LongAdder();
 
@@ -55,9 +54,7 @@ public final class KeydirUpdater {
             LiveBlobs blobs,
             Publication publication,
             PublicationListener listener,
-            Supplier<Drops> drops,
             IntConsumer superseded) {
-        this.drops = drops;
         this.lock = publication.lock();
         this.listener = listener;
         this.keydir = keydir;
@@ -133,7 +130,7 @@ public final class KeydirUpdater {
         }
         boolean saved = loading && keydir.find(high, low, key, previous);
         boolean replaced = keydir.put(high, low, key, segment.handle(), offset, length, flags, previous);
-        listener.put(high, low, key, (replaced || saved) && !isHidden(key, previous) ? previous : null, expiry);
+        listener.put(high, low, key, replaced || saved ? previous : null, expiry);
         if (replaced) {
             if (previous.segment == segment.handle()) {
                 superseded.accept(previous.offset);
@@ -151,7 +148,7 @@ public final class KeydirUpdater {
         segment.addTombstone(length);
         boolean saved = loading && keydir.find(high, low, key, previous);
         boolean removed = keydir.remove(high, low, key, previous);
-        if ((removed || saved) && !isHidden(key, previous)) {
+        if (removed || saved) {
             listener.removed(high, low, key, previous);
         }
         if (removed) {
@@ -162,11 +159,6 @@ public final class KeydirUpdater {
     /** Called before each group. A keydir that is loading does not report what a write replaces in its image. */
     void keydirIsLoading(boolean stillLoading) {
         loading = stillLoading;
-    }
-
-    /** For the listener, a key that a drop hides has been absent since the drop. */
-    private boolean isHidden(Key key, Location record) {
-        return drops.get().hide(key, record, segments);
     }
 
     private void removePrevious(@Nullable BlobReference successor) {
@@ -215,7 +207,7 @@ public final class KeydirUpdater {
         try {
             listener.expiring(high, low, key, at, sequence);
             swept = keydir.removeIf(high, low, key, at.segment, at.offset, removed);
-            if (swept && !isHidden(key, removed)) {
+            if (swept) {
                 listener.removed(high, low, key, removed);
             }
         } finally {

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  *   a sweep:   expiring, removed
  * </pre>
  *
- * <p>{@link #publishing} has the drops of the group. The keys that they hide are absent from then on, so neither
- * {@link #put} nor {@link #removed} reports their records.
+ * <p>{@link #publishing} has the drops of the group. The keys that they hide are absent from then on, but stay in the
+ * keydir. So {@link #put} and {@link #removed} report their records later, like any other.
  *
  * <p>An exception during a group stops the store, so a listener that runs out of memory should give up its own state.
  * The arguments are reused, and valid only during the call.

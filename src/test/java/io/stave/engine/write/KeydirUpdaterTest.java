@@ -40,7 +40,7 @@ class KeydirUpdaterTest {
     private final LiveBlobs blobs = new LiveBlobs();
     private final Publication publication = new Publication(0);
     private final KeydirUpdater keydirUpdater =
-            new KeydirUpdater(keydir, segments, blobs, publication, new Deaf(), () -> Drops.NONE, offset -> {});
+            new KeydirUpdater(keydir, segments, blobs, publication, new Deaf(), offset -> {});
 
     /** The core works without any of the features that are built on it. */
     private static final class Deaf implements PublicationListener {

@@ -1,5 +1,6 @@
 package io.stave.engine.query.size;
 
+import static io.stave.engine.query.size.SpaceCounter.expires;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.Range;
 import io.stave.Snapshot;
@@ -7,6 +8,7 @@ import io.stave.SnapshotOverflowException;
 import io.stave.Stats;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.summary.Summary;
 import io.stave.engine.keydir.Fingerprint;
@@ -15,7 +17,9 @@ import io.stave.engine.keydir.Location;
 import io.stave.engine.keydir.TableMemory;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.lock.StackGuard;
+import io.stave.engine.query.range.LiveKeys;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.segments.RecentDrops;
 import io.stave.engine.spi.ExpiryCursor;
 import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
@@ -29,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The number of keys in each key space whose size has been asked for. The first call counts a snapshot, and from that
- * snapshot's point on every change of the keydir adjusts the count. A store that never asks pays nothing.
+ * snapshot's point on every change of the keydir adjusts the count. After a drop, a call subtracts its keys or counts the remaining ones,
+ * whichever are fewer. A store that never asks pays nothing.
  */
 public final class SpaceSizes {
 
@@ -42,61 +47,8 @@ public final class SpaceSizes {
     /** The prefix of the whole store. That of a key space is its name and a zero byte. */
     private static final ByteBuffer WHOLE_STORE = ByteBuffer.allocate(0);
 
-    private final class Counter {
-        final ByteBuffer prefix;
-        final Bounds keys;
-
-        /**
-         * The keys that had expired by this time are unknown, so the counter is wrong if the clock goes back further.
-         */
-        final long since;
-
-        long permanent;
-
-        ExpiringKeys.@Nullable Space expiring;
-
-        boolean complete;
-        boolean discarded;
-
-        Counter(Bounds keys, long since) {
-            this.prefix = ByteBuffer.wrap(keys.from());
-            this.keys = keys;
-            this.since = since;
-        }
-
-        void add(long high, int low, long expiry) {
-            if (expiry == RecordFormat.NO_EXPIRY) {
-                permanent++;
-                return;
-            }
-            if (expiring == null) {
-                ExpiringKeys all = expiringKeys == null ? new ExpiringKeys(memory) : expiringKeys;
-                expiringKeys = all;
-                expiring = all.newSpace(since);
-            }
-            expiring.add(high, low, expiry);
-        }
-
-        void remove(long high, int low, Location record) {
-            if (!expires(record)) {
-                permanent--;
-            } else if (expiring != null) {
-                expiring.remove(high, low);
-            }
-        }
-
-        boolean hasExpiringKeys() {
-            return expiring != null && !expiring.isEmpty();
-        }
-
-        boolean isValidAt(long now) {
-            return now >= since && (expiring == null || expiring.reaches(now));
-        }
-
-        long size(long now) {
-            return permanent + (expiring == null ? 0 : expiring.live(now));
-        }
-    }
+    /** New drops can keep arriving during a subtraction. After this many, the space is counted again. */
+    private static final int MAX_SUBTRACTIONS = 16;
 
     private final Mutex lock;
     private final ReadPath reads;
@@ -104,7 +56,14 @@ public final class SpaceSizes {
     private final TableMemory memory;
 
     @GuardedBy("lock")
-    private final Map<ByteBuffer, Counter> counters = new HashMap<>();
+    private final Map<ByteBuffer, SpaceCounter> counters = new HashMap<>();
+
+    @GuardedBy("lock")
+    private final RecentDrops recentDrops = new RecentDrops();
+
+    /** Whether a counter may refer to drops. */
+    @GuardedBy("lock")
+    private boolean knowsDrops;
 
     @GuardedBy("lock")
     private byte[] keyCopy = {};
@@ -116,6 +75,8 @@ public final class SpaceSizes {
     private volatile @Nullable ExpiringKeys expiringKeys;
     private volatile int spaces;
 
+    private final Supplier<ExpiringKeys> expiringTable = this::expiringKeys;
+
     /** {@code lock} is the publication lock. */
     public SpaceSizes(Mutex lock, ReadPath reads, ExpiryClock clock, TableMemory memory) {
         this.lock = lock;
@@ -125,39 +86,142 @@ public final class SpaceSizes {
     }
 
     /** Returns the number of keys between the bounds, or -1 if they are not those of a key space or the whole store. */
-    public long size(byte[] from, byte @Nullable [] to, Supplier<Snapshot> snapshots) {
+    public long size(byte[] from, byte @Nullable [] to, LiveKeys keys, Supplier<Snapshot> snapshots) {
         if (!isSpace(from, to)) {
             return -1;
         }
-        ByteBuffer prefix = ByteBuffer.wrap(from);
-        Counter counter;
-        Snapshot snapshot;
         StackGuard.ensureRoom();
-        lock.lock();
         try {
-            counter = counters.get(prefix);
-            long now = clock.now();
-            if (counter != null && counter.complete) {
-                if (counter.isValidAt(now)) {
+            long size = knownSize(ByteBuffer.wrap(from), keys, snapshots);
+            return size >= 0 ? size : count(new Bounds(from, to, false), snapshots);
+        } catch (SnapshotOverflowException e) {
+            return -1;
+        }
+    }
+
+    /** Returns -1 if the space has to be counted. */
+    private long knownSize(ByteBuffer prefix, LiveKeys keys, Supplier<Snapshot> snapshots) {
+        for (int i = 0; i < MAX_SUBTRACTIONS; i++) {
+            SpaceCounter counter;
+            Subtraction pending;
+            lock.lock();
+            try {
+                counter = counters.get(prefix);
+                long now = clock.now();
+                if (counter == null || !counter.complete || !counter.isValidAt(now)) {
+                    return -1;
+                }
+                pending = counter.pending(reads.drops());
+                if (pending == null) {
                     return counter.size(now);
                 }
-                discard(counter);
+                knowsDrops = true;
+            } finally {
+                lock.unlock();
             }
+            if (!subtract(counter, pending, keys, snapshots)) {
+                break;
+            }
+        }
+        return -1;
+    }
+
+    /** Gives up, and returns false, if fewer keys remain than were dropped. It reads both in turn to find out. */
+    private boolean subtract(SpaceCounter counter, Subtraction pending, LiveKeys keys, Supplier<Snapshot> snapshots) {
+        if (!subtractNext(counter, pending, keys)) {
+            return true;
+        }
+        try (Snapshot snapshot = snapshots.get();
+                Range.Cursor<byte[]> remaining =
+                        snapshot.prefix(counter.keys.from()).keys()) {
+            for (long read = 1; remaining.hasNext(); read++) {
+                byte[] unused = remaining.next();
+                if (read % Subtraction.STEP_KEYS == 0 && !subtractNext(counter, pending, keys)) {
+                    return true;
+                }
+            }
+            return false;
+        }
+    }
+
+    /** Takes one step, and returns whether there are more. */
+    private boolean subtractNext(SpaceCounter counter, Subtraction pending, LiveKeys keys) {
+        Subtraction.Step step = pending.read(keys, key -> recentDrop(key, pending.firstSequence()));
+        Location record = new Location();
+        // Visible keys are not dropped. This also loads the slots of a keydir image, which must not be read under the lock.
+        step.keys.removeIf(key -> {
+            Fingerprint fingerprint = reads.fingerprint(key);
+            return reads.findWhileOpen(fingerprint.high, fingerprint.low, key, record);
+        });
+        lock.lock();
+        try {
+            if (counter.isSubtracting(pending) && pending.isNext(step)) {
+                apply(counter, pending, step);
+            }
+            return counter.isSubtracting(pending);
+        } catch (RuntimeException | OutOfMemoryError e) {
+            discardAll(); // part of the step may have been applied
+            return false;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @GuardedBy("lock")
+    private void apply(SpaceCounter counter, Subtraction pending, Subtraction.Step step) {
+        Location record = new Location();
+        for (KeyBytes key : step.keys) {
+            Fingerprint fingerprint = reads.fingerprint(key);
+            if (reads.findPublished(fingerprint.high, fingerprint.low, key, record)
+                    && pending.hides(key, record, reads.liveSegments())) {
+                counter.remove(fingerprint.high, fingerprint.low, key, record);
+            }
+        }
+        pending.advance(step);
+        if (step.isLast()) {
+            counter.subtracted(pending, reads.drops());
+        }
+    }
+
+    private @Nullable Drop recentDrop(byte[] key, long before) {
+        lock.lock();
+        try {
+            return recentDrops.covering(key, before);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Counts a snapshot, and keeps the counter if there is room and no other thread is counting the space. */
+    private long count(Bounds space, Supplier<Snapshot> snapshots) {
+        SpaceCounter counter;
+        Snapshot snapshot;
+        lock.lock();
+        try {
             snapshot = snapshots.get();
-            counter = new Counter(new Bounds(from, to, false), snapshot.time().toEpochMilli());
-            counter.discarded = closed || counters.containsKey(prefix) || !makeRoom();
+            counter = newCounter(space, snapshot.time().toEpochMilli());
+            SpaceCounter previous = counters.get(counter.prefix);
+            counter.discarded = closed || (previous == null ? !makeRoom() : !previous.complete);
             if (!counter.discarded) {
-                counters.put(prefix, counter);
+                if (previous != null) {
+                    counter.succeed(previous);
+                    previous.discarded = true;
+                }
+                counters.put(counter.prefix, counter);
                 spaces = counters.size();
             }
         } finally {
             lock.unlock();
         }
         try (snapshot) {
-            return count(snapshot.prefix(from), counter);
-        } catch (SnapshotOverflowException e) {
-            return -1;
+            return count(snapshot.prefix(space.from()), counter);
         }
+    }
+
+    @GuardedBy("lock")
+    private SpaceCounter newCounter(Bounds space, long since) {
+        knowsDrops |= !reads.drops().isEmpty();
+        return new SpaceCounter(space, since, reads.drops(), reads.liveSegments());
     }
 
     @GuardedBy("lock")
@@ -184,7 +248,7 @@ public final class SpaceSizes {
                 && Arrays.mismatch(from, to) == name;
     }
 
-    private long count(Range range, Counter counter) {
+    private long count(Range range, SpaceCounter counter) {
         long size = 0;
         long permanent = 0;
         boolean complete = false;
@@ -206,7 +270,7 @@ public final class SpaceSizes {
     }
 
     /** If a write has replaced the record since the snapshot, the key is either known already or does not expire. */
-    private void addScanned(Counter counter, KeyBytes key, long expiry) {
+    private void addScanned(SpaceCounter counter, KeyBytes key, long expiry) {
         Fingerprint fingerprint = reads.fingerprint(key);
         Location record = new Location();
         lock.lock();
@@ -214,14 +278,14 @@ public final class SpaceSizes {
             if (!counter.discarded
                     && reads.findWhileOpen(fingerprint.high, fingerprint.low, key, record)
                     && expires(record)) {
-                change(counter, fingerprint.high, fingerprint.low, null, true, expiry);
+                change(counter, fingerprint.high, fingerprint.low, key, null, true, expiry);
             }
         } finally {
             lock.unlock();
         }
     }
 
-    private void finish(Counter counter, long permanent, boolean complete) {
+    private void finish(SpaceCounter counter, long permanent, boolean complete) {
         lock.lock();
         try {
             counter.permanent += permanent;
@@ -234,10 +298,6 @@ public final class SpaceSizes {
         }
     }
 
-    private static boolean expires(Location record) {
-        return (record.flags & Location.EXPIRY) != 0;
-    }
-
     // ---- restarts
 
     /** Returns the counts of the spaces that have keys, and no expiring ones. */
@@ -245,10 +305,11 @@ public final class SpaceSizes {
         List<Summary.Count> known = new ArrayList<>();
         lock.lock();
         try {
-            for (Counter counter : counters.values()) {
+            for (SpaceCounter counter : counters.values()) {
                 byte[] space = counter.keys.from();
                 if (counter.complete
-                        && counter.expiring == null
+                        && !counter.hasHadExpiringKeys()
+                        && counter.pending(reads.drops()) == null
                         && counter.permanent > 0
                         && space.length <= Summary.MAX_KEY_LENGTH) {
                     // The next open finds swept keys again if the clock has been set back.
@@ -267,7 +328,7 @@ public final class SpaceSizes {
         lock.lock();
         try {
             for (Summary.Count count : counts) {
-                Counter counter = new Counter(Bounds.of(count.space()), count.since());
+                SpaceCounter counter = newCounter(Bounds.of(count.space()), count.since());
                 counter.permanent = count.keys();
                 counter.complete = true;
                 counters.put(counter.prefix, counter);
@@ -283,7 +344,8 @@ public final class SpaceSizes {
     /** Called under the lock after a put. {@code replaced} is the key's previous record, if any. */
     @SuppressWarnings("GuardedBy") // the caller holds the same lock through its own field
     public void put(long high, int low, Key key, @Nullable Location replaced, long expiry) {
-        if (!counters.isEmpty() && (replaced == null || expires(replaced) || expiry != RecordFormat.NO_EXPIRY)) {
+        boolean sameCount = replaced != null && !expires(replaced) && expiry == RecordFormat.NO_EXPIRY && !knowsDrops;
+        if (!counters.isEmpty() && !sameCount) {
             changed(high, low, key, replaced, true, expiry);
         }
     }
@@ -296,14 +358,17 @@ public final class SpaceSizes {
         }
     }
 
-    /** Called under the lock before a drop is visible. The spaces that it touches are counted again when asked for. */
+    /** Called under the lock after a group that begins these drops, or ends others. */
     @SuppressWarnings("GuardedBy") // as above
-    public void dropping(Bounds range) {
+    public void dropsChanged(List<Drop> begun) {
         try {
-            for (Counter counter : List.copyOf(counters.values())) {
-                if (counter.keys.overlaps(range)) {
-                    discard(counter);
-                }
+            if (!counters.isEmpty()) {
+                begun.subList(Math.max(0, begun.size() - RecentDrops.MAX_COUNT), begun.size())
+                        .forEach(recentDrops::add);
+            }
+            if (knowsDrops && reads.drops().isEmpty()) {
+                counters.values().forEach(SpaceCounter::forgetDrops);
+                knowsDrops = false;
             }
         } catch (OutOfMemoryError e) {
             discardAll();
@@ -317,9 +382,9 @@ public final class SpaceSizes {
             keyCopy = keyCopy.length < key.length() ? new byte[key.length()] : keyCopy;
             key.copyTo(keyCopy);
             int length = Bounds.spaceLength(keyCopy, key.length());
-            Counter space = length == 0 ? null : counters.get(ByteBuffer.wrap(keyCopy, 0, length));
-            change(space, high, low, previous, present, expiry);
-            change(counters.get(WHOLE_STORE), high, low, previous, present, expiry);
+            SpaceCounter space = length == 0 ? null : counters.get(ByteBuffer.wrap(keyCopy, 0, length));
+            change(space, high, low, key, previous, present, expiry);
+            change(counters.get(WHOLE_STORE), high, low, key, previous, present, expiry);
         } catch (OutOfMemoryError e) {
             discardAll();
         }
@@ -328,22 +393,31 @@ public final class SpaceSizes {
     /** Without memory for an expiry, the counters are discarded, and the write is not affected. */
     @GuardedBy("lock")
     private void change(
-            @Nullable Counter counter, long high, int low, @Nullable Location previous, boolean present, long expiry) {
+            @Nullable SpaceCounter counter, long high, int low, Key key, @Nullable Location previous, boolean present, long expiry) {
         try {
             if (counter != null && previous != null) {
-                counter.remove(high, low, previous);
+                counter.remove(high, low, key, previous);
             }
             if (counter != null && present) {
-                counter.add(high, low, expiry);
+                counter.add(high, low, expiry, expiringTable);
             }
         } catch (RuntimeException e) {
             discardAll();
         }
     }
 
+    private ExpiringKeys expiringKeys() {
+        ExpiringKeys all = expiringKeys;
+        if (all == null) {
+            all = new ExpiringKeys(memory);
+            expiringKeys = all;
+        }
+        return all;
+    }
+
     /** The table cannot list the expiries of one space, so all are freed together. That is rare. */
     @GuardedBy("lock")
-    private void discard(Counter counter) {
+    private void discard(SpaceCounter counter) {
         if (!counter.discarded && counter.hasExpiringKeys()) {
             discardAll();
         } else if (!counter.discarded) {
