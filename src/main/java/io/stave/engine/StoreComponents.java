@@ -79,6 +79,7 @@ public final class StoreComponents {
                 storage.reading,
                 storage.publication,
                 storage.pinnedFiles,
+                storage.load,
                 reclaimer,
                 options.snapshotBytes());
         this.writes = new WritePath(storage, options, queries, this::onSegmentSealed, this::onGarbage);

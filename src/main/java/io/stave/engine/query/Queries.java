@@ -15,11 +15,13 @@ import io.stave.engine.query.range.LiveKeys;
 import io.stave.engine.query.range.SortedViews;
 import io.stave.engine.query.range.Timeline;
 import io.stave.engine.query.rangeindex.RangeIndex;
+import io.stave.engine.query.size.KeydirOrigin;
 import io.stave.engine.query.size.SpaceSizes;
 import io.stave.engine.query.snapshot.SnapshotHandle;
 import io.stave.engine.query.snapshot.Snapshots;
 import io.stave.engine.read.ReadContext;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.segments.PinnedFiles;
 import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.write.Publication;
@@ -35,6 +37,7 @@ public final class Queries implements PublicationListener {
     private final Snapshots snapshots;
     private final RangeIndex index;
     private final BulkFill bulkFill;
+    private final KeydirOrigin origin;
     private final SpaceSizes sizes;
     private final SortedViews views;
     private final LiveKeys keys;
@@ -45,6 +48,7 @@ public final class Queries implements PublicationListener {
             ReadContext reading,
             Publication publication,
             PinnedFiles files,
+            KeydirLoad load,
             Reclaimer reclaimer,
             long snapshotBytes) {
         TableMemory memory = new KeydirMemory(store.directory(), reclaimer::retire);
@@ -52,7 +56,8 @@ public final class Queries implements PublicationListener {
         this.snapshots = new Snapshots(store, reading, publication, files, memory, snapshotBytes);
         this.index = new RangeIndex(
                 publication.lock(), publication::published, store.settings().index());
-        this.sizes = new SpaceSizes(publication.lock(), store.reads(), store.clock(), memory);
+        this.origin = new KeydirOrigin(load);
+        this.sizes = new SpaceSizes(publication.lock(), store.reads(), store.clock(), memory, origin);
         this.views = new SortedViews(store.reads()::segments, store.directory(), store.settings());
         this.bulkFill = new BulkFill(index, store.settings().scheduler());
         Timeline timeline = new Timeline(publication::published, store.clock()::now);
@@ -95,13 +100,13 @@ public final class Queries implements PublicationListener {
 
     /** Returns what is worth knowing at the next open. No write may follow. */
     public Summary summary() {
-        return new Summary(sizes.known(), keys.longDeadRanges());
+        return new Summary(sizes.known(), keys.longDeadRanges(), origin.tables());
     }
 
     /** Takes over the summary of the last close, before the first write. */
     public void restore(Summary summary) {
         if (!summary.isEmpty()) {
-            sizes.restore(summary.counts());
+            sizes.restore(origin.descendsFrom(summary.tables()) ? summary.counts() : List.of());
             keys.sorted().restore(summary.deadRanges());
         }
     }

@@ -13,6 +13,8 @@ import io.stave.Stave;
 import io.stave.TypedStave;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
+import io.stave.engine.StoreInternals;
+import io.stave.engine.format.image.TableFile;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.format.summary.Summary;
@@ -29,6 +31,8 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The file SUMMARY only ever saves time (I19). The queue starts with the jobs 2000 to 2099 of 2,100. */
 @ExtendWith(QuietLog.class)
@@ -189,5 +193,58 @@ class SummaryTest {
             assertEquals(100, jobs(store).size());
         });
         with(disk, store -> assertEquals(101, jobs(store).size()));
+    }
+
+    enum Loss {
+        NONE,
+        DELETED,
+        STALE,
+        DAMAGED
+    }
+
+    /** The image lacks a swept key, which the hints have, and which is unexpired again. */
+    @ParameterizedTest
+    @EnumSource(Loss.class)
+    void countIsUsedOnlyWithTheKeydirThatItCounted(Loss loss) throws IOException {
+        byte[] key = ("jobs\0" + job(3000)).getBytes(ISO_8859_1);
+        int[] table = {0};
+        with(disk, store -> {
+            store.put(key, new byte[0], WriteOptions.defaults().timeToLive(Duration.ofMillis(10)));
+            store.put(new byte[] {1}, new byte[0]);
+            table[0] = StoreInternals.tableOf(store, key);
+            StoreInternals.saveTables(store, index -> index == table[0]);
+        });
+        String name = TableFile.name(table[0]);
+        byte[] stale = disk.content(name);
+        with(disk, store -> {
+            clock.advance(10);
+            store.planMerge();
+            // Other keys keep the table from being empty.
+            Batch batch = new Batch();
+            for (int i = 0; i < 3000; i++) {
+                batch.put(job(i).getBytes(ISO_8859_1), new byte[0]);
+            }
+            store.apply(batch);
+            StoreInternals.saveTables(store, index -> index == table[0]);
+        });
+        clock.advance(-10);
+        with(disk, store -> assertEquals(100, jobs(store).size()));
+
+        byte[] damaged = disk.content(name);
+        damaged[damaged.length - 100] ^= 1;
+        switch (loss) {
+            case NONE -> {}
+            case DELETED -> disk.delete(name);
+            case STALE -> disk.damage(name, stale);
+            case DAMAGED -> disk.damage(name, damaged);
+        }
+
+        with(disk, store -> {
+            assertTrue(loss != Loss.NONE || store.peekStats().sizes().spaces() == 1);
+            store.recoveryReport();
+            long scanned = jobs(store).range(job(0), null).count();
+            assertEquals(loss == Loss.NONE ? 100 : 101, scanned);
+            assertEquals(scanned, jobs(store).size());
+        });
     }
 }

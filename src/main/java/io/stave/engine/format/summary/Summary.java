@@ -22,18 +22,22 @@ import java.util.zip.CRC32C;
  * contents (I19). Little-endian:
  *
  * <pre>
- *   file header  64   file id: the generation of the MANIFEST. Fields: its fingerprint u64; counts, ranges, each u32
+ *   file header  64   file id: the generation of the MANIFEST. Fields: its fingerprint u64; counts, ranges, tables + 1,
+ *                     each u32
  *   count             keys u64, since i64, key space
  *   dead range        sequence u64, not before i64, weight u64, from, to
- *   checksum      4   CRC32C of those fields, the counts and the ranges
+ *   table             index u16, last sequence u64
+ *   checksum      4   CRC32C of those fields and all entries
  * </pre>
  *
  * A key space or bound has a u16 length.
+ *
+ * @param tables those of the keydir image that the counted keydir was loaded from
  */
-public record Summary(List<Count> counts, List<DeadRange> deadRanges) {
+public record Summary(List<Count> counts, List<DeadRange> deadRanges, List<Table> tables) {
 
     public static final String NAME = "SUMMARY";
-    public static final Summary EMPTY = new Summary(List.of(), List.of());
+    public static final Summary EMPTY = new Summary(List.of(), List.of(), List.of());
 
     /** The longest key space or bound that is worth saving. */
     public static final int MAX_KEY_LENGTH = 1024;
@@ -50,13 +54,16 @@ public record Summary(List<Count> counts, List<DeadRange> deadRanges) {
     @SuppressWarnings("ArrayRecordComponent") // never compared
     public record DeadRange(byte[] from, byte[] to, long sequence, long notBefore, long weight) {}
 
+    /** A table of the keydir image, and the last sequence that it may reflect. */
+    public record Table(int index, long lastSequence) {}
+
     public boolean isEmpty() {
         return counts.isEmpty() && deadRanges.isEmpty();
     }
 
     /** The length of its file. */
     public int length() {
-        int length = FileHeader.LENGTH + Integer.BYTES;
+        int length = FileHeader.LENGTH + tables.size() * (Short.BYTES + Long.BYTES) + Integer.BYTES;
         for (Count count : counts) {
             length += 2 * Long.BYTES + Short.BYTES + count.space.length;
         }
@@ -73,7 +80,8 @@ public record Summary(List<Count> counts, List<DeadRange> deadRanges) {
         header.position(FileHeader.FIELDS_OFFSET)
                 .putLong(ManifestFile.fingerprint(manifest))
                 .putInt(counts.size())
-                .putInt(deadRanges.size());
+                .putInt(deadRanges.size())
+                .putInt(tables.size() + 1);
         FileHeader.writeChecksum(header);
         ByteBuffer out =
                 ByteBuffer.allocate(length()).order(ByteOrder.LITTLE_ENDIAN).put(header.clear());
@@ -83,6 +91,9 @@ public record Summary(List<Count> counts, List<DeadRange> deadRanges) {
         for (DeadRange range : deadRanges) {
             putKey(out.putLong(range.sequence).putLong(range.notBefore).putLong(range.weight), range.from);
             putKey(out, range.to);
+        }
+        for (Table table : tables) {
+            out.putShort((short) table.index).putLong(table.lastSequence);
         }
         out.putInt(checksum(out));
         try (WritableFile file = directory.create(NAME)) {
@@ -115,6 +126,7 @@ public record Summary(List<Count> counts, List<DeadRange> deadRanges) {
     private static Summary decode(ByteBuffer in) {
         int countsLeft = in.getInt(FileHeader.FIELDS_OFFSET + Long.BYTES);
         int rangesLeft = in.getInt(FileHeader.FIELDS_OFFSET + Long.BYTES + Integer.BYTES);
+        int tableCount = in.getInt(FileHeader.FIELDS_OFFSET + Long.BYTES + 2 * Integer.BYTES) - 1;
         in.position(FileHeader.LENGTH);
         List<Count> counts = new ArrayList<>();
         for (; countsLeft > 0; countsLeft--) {
@@ -129,7 +141,12 @@ public record Summary(List<Count> counts, List<DeadRange> deadRanges) {
             long weight = in.getLong();
             ranges.add(new DeadRange(getKey(in), getKey(in), sequence, notBefore, weight));
         }
-        return new Summary(counts, ranges);
+        List<Table> tables = new ArrayList<>();
+        while (tables.size() < tableCount) {
+            tables.add(new Table(Short.toUnsignedInt(in.getShort()), in.getLong()));
+        }
+        // Release 0.8 does not record which keydir it has counted.
+        return new Summary(tableCount < 0 ? List.of() : counts, ranges, tables);
     }
 
     private static byte[] getKey(ByteBuffer in) {

@@ -54,6 +54,11 @@ public final class SpaceSizes {
     private final ReadPath reads;
     private final ExpiryClock clock;
     private final TableMemory memory;
+    private final KeydirOrigin origin;
+
+    /** The {@link KeydirOrigin#generation} that the counters belong to. */
+    @GuardedBy("lock")
+    private int generation;
 
     @GuardedBy("lock")
     private final Map<ByteBuffer, SpaceCounter> counters = new HashMap<>();
@@ -78,11 +83,12 @@ public final class SpaceSizes {
     private final Supplier<ExpiringKeys> expiringTable = this::expiringKeys;
 
     /** {@code lock} is the publication lock. */
-    public SpaceSizes(Mutex lock, ReadPath reads, ExpiryClock clock, TableMemory memory) {
+    public SpaceSizes(Mutex lock, ReadPath reads, ExpiryClock clock, TableMemory memory, KeydirOrigin origin) {
         this.lock = lock;
         this.reads = reads;
         this.clock = clock;
         this.memory = memory;
+        this.origin = origin;
     }
 
     /** Returns the number of keys between the bounds, or -1 if they are not those of a key space or the whole store. */
@@ -106,6 +112,7 @@ public final class SpaceSizes {
             Subtraction pending;
             lock.lock();
             try {
+                discardIfRebuilt();
                 counter = counters.get(prefix);
                 long now = clock.now();
                 if (counter == null || !counter.complete || !counter.isValidAt(now)) {
@@ -124,6 +131,15 @@ public final class SpaceSizes {
             }
         }
         return -1;
+    }
+
+    @GuardedBy("lock")
+    private void discardIfRebuilt() {
+        int current = origin.generation();
+        if (current != generation) {
+            generation = current;
+            discardAll();
+        }
     }
 
     /** Gives up, and returns false, if fewer keys remain than were dropped. It reads both in turn to find out. */
@@ -305,6 +321,7 @@ public final class SpaceSizes {
         List<Summary.Count> known = new ArrayList<>();
         lock.lock();
         try {
+            discardIfRebuilt();
             for (SpaceCounter counter : counters.values()) {
                 byte[] space = counter.keys.from();
                 if (counter.complete
