@@ -12,6 +12,7 @@ import io.stave.engine.log.EngineContext;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.query.range.BulkFill;
 import io.stave.engine.query.range.LiveKeys;
+import io.stave.engine.query.range.SavedRanges;
 import io.stave.engine.query.range.SortedViews;
 import io.stave.engine.query.range.Timeline;
 import io.stave.engine.query.rangeindex.RangeIndex;
@@ -41,6 +42,7 @@ public final class Queries implements PublicationListener {
     private final SpaceSizes sizes;
     private final SortedViews views;
     private final LiveKeys keys;
+    private final SavedRanges savedRanges;
 
     /** {@code snapshotBytes} is the memory limit per snapshot. */
     public Queries(
@@ -62,6 +64,7 @@ public final class Queries implements PublicationListener {
         this.bulkFill = new BulkFill(index, store.settings().scheduler());
         Timeline timeline = new Timeline(publication::published, store.clock()::now);
         this.keys = new LiveKeys(store.reads(), store.events(), timeline, views, bulkFill, this::size);
+        this.savedRanges = new SavedRanges(keys, store.segments());
     }
 
     public Snapshot snapshot() {
@@ -100,14 +103,14 @@ public final class Queries implements PublicationListener {
 
     /** Returns what is worth knowing at the next open. No write may follow. */
     public Summary summary() {
-        return new Summary(sizes.known(), keys.longDeadRanges(), origin.tables());
+        return new Summary(sizes.known(), savedRanges.toSave(), origin.tables());
     }
 
     /** Takes over the summary of the last close, before the first write. */
     public void restore(Summary summary) {
         if (!summary.isEmpty()) {
             sizes.restore(origin.descendsFrom(summary.tables()) ? summary.counts() : List.of());
-            keys.sorted().restore(summary.deadRanges());
+            savedRanges.restore(summary.deadRanges());
         }
     }
 

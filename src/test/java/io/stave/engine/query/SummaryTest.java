@@ -9,11 +9,13 @@ import io.stave.Batch;
 import io.stave.Codec;
 import io.stave.MergePolicy;
 import io.stave.Options;
+import io.stave.SegmentStats;
 import io.stave.Stave;
 import io.stave.TypedStave;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
+import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.image.TableFile;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.SegmentNames;
@@ -22,12 +24,17 @@ import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.repair.SimulatedRepair;
+import io.stave.engine.support.GateDirectory;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.QuietLog;
 import io.stave.engine.support.TestClock;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -193,6 +200,56 @@ class SummaryTest {
             assertEquals(100, jobs(store).size());
         });
         with(disk, store -> assertEquals(101, jobs(store).size()));
+    }
+
+    /** Returns the number of times that the close opens, maps or reads a file with this suffix. */
+    private int accessesOfClose(String suffix, Consumer<Stave> action) {
+        GateDirectory files = new GateDirectory(new SimulatedProcess(disk));
+        files.resident(false);
+        IntSupplier accesses = () -> Stream.of(FileOp.OPEN, FileOp.MAP, FileOp.READ)
+                .mapToInt(operation -> files.count(operation, name -> name.endsWith(suffix)))
+                .sum();
+        int before;
+        try (Stave store = Engine.open(files, options, true)) {
+            action.accept(store);
+            before = accesses.getAsInt();
+        }
+        return accesses.getAsInt() - before;
+    }
+
+    @Test
+    void closeDoesNotSearchForTheBoundsOfARangeThatHasNotChanged() throws IOException {
+        assertEquals(0, accessesOfClose(".hint", store -> jobs(store).get(job(2000))));
+        assertEquals(0, accessesOfClose(".hint", store -> assertQueue(store, 2000, 100)));
+
+        assertEquals(1, summary(disk).deadRanges().size());
+    }
+
+    @Test
+    void rangeThatHasGrownIsSavedAnew() throws IOException {
+        with(disk, store -> {
+            write(store, 2100, 4000, true);
+            write(store, 2000, 3990, false);
+        });
+        with(disk, store -> assertQueue(store, 3990, 10));
+
+        String end = new String(summary(disk).deadRanges().get(0).to(), ISO_8859_1);
+        assertTrue(end.contains(job(3989)), end);
+    }
+
+    @Test
+    void closeSortsNoSegmentWhoseHintIsDamaged() throws IOException {
+        String first = HintFile.name(ManifestFile.read(disk).segments().get(0).id());
+        with(disk, store -> {
+            write(store, 0, 1, true);
+            write(store, 0, 1, false);
+        });
+
+        assertEquals(0, accessesOfClose(".seg", store -> {
+            List<SegmentStats> segments = store.stats().segments();
+            store.merge(List.of(segments.get(1).id()));
+            disk.damage(first, new byte[100]);
+        }));
     }
 
     enum Loss {

@@ -41,10 +41,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LiveKeys implements RangeSource {
 
-    // Each range that is saved costs the close two seeks.
-    private static final int MAX_SAVED_RANGES = 64;
-    private static final int MIN_SAVED_WEIGHT = 1024;
-
     private final ReadPath reads;
     private final EventDispatcher events;
     private final Timeline timeline;
@@ -159,24 +155,6 @@ public final class LiveKeys implements RangeSource {
                 throw new StoreIOException("range scan failed: " + FileErrors.describe(e), e);
             }
         }
-    }
-
-    /**
-     * Returns the longest dead ranges, each narrowed to the first and last key that it has on disk. Its own bounds may
-     * be keys that a merge has erased since.
-     */
-    public List<Summary.DeadRange> longDeadRanges() {
-        List<Summary.DeadRange> ranges = new ArrayList<>();
-        for (Span span : cache.sorted.deadRanges().heaviest(MAX_SAVED_RANGES, MIN_SAVED_WEIGHT)) {
-            Predicate<Segment> older = segment -> segment.minSequence() <= span.sequence();
-            byte[] first = walkRecords(new Bounds(span.from(), span.to(), false), older, keys -> false);
-            byte[] last = walkRecords(new Bounds(span.from(), span.to(), true), older, keys -> false);
-            if (first != null && last != null && Math.max(first.length, last.length) < Summary.MAX_KEY_LENGTH) {
-                ranges.add(new Summary.DeadRange(
-                        first, Bounds.successor(last), span.sequence(), span.notBefore(), span.weight()));
-            }
-        }
-        return ranges;
     }
 
     /** Fills the gap in the range index that begins at this bound, if that is due. Returns false if it was not. */

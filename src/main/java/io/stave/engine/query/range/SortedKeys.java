@@ -88,7 +88,7 @@ public final class SortedKeys {
     }
 
     /** Takes over the dead ranges of an earlier open. */
-    public void restore(List<Summary.DeadRange> ranges) {
+    void restore(List<Summary.DeadRange> ranges) {
         DeadRanges known = deadRanges();
         for (Summary.DeadRange range : ranges) {
             known = known.with(new Span(range.from(), range.to(), range.sequence(), range.notBefore(), range.weight()));
@@ -154,6 +154,15 @@ public final class SortedKeys {
         boolean stale = scan.deferred().count() < sortedView.runs() / 2;
         views.missed(Math.max(keys.avoidableSeeks(), stale ? sortedView.runs() : 0));
         return keys;
+    }
+
+    /** Whether the keys of a segment can be sought without sorting it. */
+    boolean hasSortedHint(Segment segment) {
+        try {
+            return !failedHints.contains(segment) && segment.hint().sorted() != null;
+        } catch (BadHintException e) {
+            return false;
+        }
     }
 
     /** Returns false if the segment has to be sorted in memory instead. */
