@@ -83,8 +83,15 @@ public final class StoreComponents {
                 reclaimer,
                 options.snapshotBytes());
         this.writes = new WritePath(storage, options, queries, this::onSegmentSealed, this::onGarbage);
-        this.purger =
-                new Purger(storage.engine, queries, writes.queue, writes.keydirUpdater, writes.log, storage.load, options.mergePolicy(), this::wakeMerges);
+        this.purger = new Purger(
+                storage.engine,
+                queries,
+                writes.queue,
+                writes.keydirUpdater,
+                writes.log,
+                storage.load,
+                options.mergePolicy(),
+                this::wakeMerges);
         this.maintenance = new Maintenance(storage, writes, options, reclaimer, purger);
         this.hintCheck = new HintCheck(storage.engine, recovered.hash(), writes.sealer);
         this.changes = changeFeeds(storage.publication::published);

@@ -117,7 +117,13 @@ final class HiddenKeys {
         keys++;
         bytes += record.key().length;
         if (!record.tombstone() && record.sequence() < part.drop.sequence()) {
-            puts.add(new Put(KeyBytes.of(record.key()), record.segment(), record.offset(), record.length(), record.sequence(), part));
+            puts.add(new Put(
+                    KeyBytes.of(record.key()),
+                    record.segment(),
+                    record.offset(),
+                    record.length(),
+                    record.sequence(),
+                    part));
         }
         return true;
     }
@@ -135,7 +141,9 @@ final class HiddenKeys {
                 return false;
             }
             Drop older = put.part.older;
-            boolean counted = older != null && put.sequence < older.sequence() && older.range().contains(put.key.array());
+            boolean counted = older != null
+                    && put.sequence < older.sequence()
+                    && older.range().contains(put.key.array());
             withheld = withheld.plus(new Withheld(1, counted ? 0 : put.length, put.sequence));
             return true;
         });

@@ -185,7 +185,9 @@ final class Pass {
         if (!purge.oldest().silent()) {
             // For all drops, which spares the others a MANIFEST each (I14).
             List<Drop> unfinished = reads.drops().list();
-            context.store.manifestEditor().giveUpChanges(unfinished.get(unfinished.size() - 1).sequence());
+            context.store
+                    .manifestEditor()
+                    .giveUpChanges(unfinished.get(unfinished.size() - 1).sequence());
         }
         step.release(reads, context.keydir);
         purge.released(step, now());

@@ -79,7 +79,8 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
         this.reads = store.reads();
         this.log = log;
         this.load = load;
-        this.context = new Pass.Context(store, queries, queue, keydir, policy.isAutomatic(), madeGarbage, this::ensureOpen);
+        this.context =
+                new Pass.Context(store, queries, queue, keydir, policy.isAutomatic(), madeGarbage, this::ensureOpen);
         this.purges = new PurgeQueue(queue.lastSequence());
         this.worker = store.worker("stave-drop", this::work);
     }

@@ -150,7 +150,8 @@ public final class Queries implements PublicationListener {
         index.published(group);
         if (group.hasDropRecords()) {
             List<Drop> unfinished = reads.drops().list();
-            sizes.dropsChanged(unfinished.subList(unfinished.size() - group.dropped().size(), unfinished.size()));
+            sizes.dropsChanged(
+                    unfinished.subList(unfinished.size() - group.dropped().size(), unfinished.size()));
         }
     }
 

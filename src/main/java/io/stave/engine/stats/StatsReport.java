@@ -57,7 +57,9 @@ public final class StatsReport {
         return of(
                 keydir,
                 segments,
-                pinned.segmentBytes(segment -> true) + merger.undeletedBytes() + queries.snapshots().delayedBytes(),
+                pinned.segmentBytes(segment -> true)
+                        + merger.undeletedBytes()
+                        + queries.snapshots().delayedBytes(),
                 blobs.stats(pinned.blobBytes()),
                 writeQueue.lastSequence(),
                 writeQueue.asyncBytes(),

@@ -7,14 +7,12 @@ import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.GroupRecords;
-import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**

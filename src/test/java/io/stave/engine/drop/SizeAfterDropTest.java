@@ -40,7 +40,8 @@ class SizeAfterDropTest extends DropStores {
     private int readsToCount;
 
     private static byte[] row(int number) {
-        return bytes(100_000 + number + "-" + Long.toHexString(number * 0x9E3779B97F4A7C15L).repeat(4));
+        return bytes(100_000 + number + "-"
+                + Long.toHexString(number * 0x9E3779B97F4A7C15L).repeat(4));
     }
 
     private void fillAndCount(WriteOptions options) {

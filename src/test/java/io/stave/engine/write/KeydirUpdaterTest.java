@@ -13,7 +13,6 @@ import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.log.GroupRecords;
-import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;

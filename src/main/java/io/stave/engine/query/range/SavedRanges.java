@@ -12,9 +12,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries the longest {@link DeadRanges} from a close to the next open. A range's own bounds may be keys that a merge has
- * erased, so it is narrowed to keys that are on disk. That takes two seeks in each older segment, which a range from the
- * last close is spared until it has grown or a merge has touched those segments.
+ * Carries the longest {@link DeadRanges} from a close to the next open. A range's own bounds may be keys that a merge
+ * has erased, so it is narrowed to keys that are on disk. That takes two seeks in each older segment, which a range
+ * from the last close is spared until it has grown or a merge has touched those segments.
  */
 public final class SavedRanges {
 
@@ -53,7 +53,8 @@ public final class SavedRanges {
     public List<DeadRange> toSave() {
         long firstMerged = Long.MAX_VALUE;
         for (int i = 0; i < handles.length; i++) {
-            firstMerged = segments.unreplaced(handles[i]) == null ? Math.min(firstMerged, minSequences[i]) : firstMerged;
+            firstMerged =
+                    segments.unreplaced(handles[i]) == null ? Math.min(firstMerged, minSequences[i]) : firstMerged;
         }
         List<DeadRange> ranges = new ArrayList<>();
         for (Span span : keys.sorted().deadRanges().heaviest(MAX_RANGES, MIN_WEIGHT)) {

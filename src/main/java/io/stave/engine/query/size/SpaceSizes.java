@@ -1,6 +1,7 @@
 package io.stave.engine.query.size;
 
 import static io.stave.engine.query.size.SpaceCounter.expires;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.Range;
 import io.stave.Snapshot;
@@ -33,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The number of keys in each key space whose size has been asked for. The first call counts a snapshot, and from that
- * snapshot's point on every change of the keydir adjusts the count. After a drop, a call subtracts its keys or counts the remaining ones,
- * whichever are fewer. A store that never asks pays nothing.
+ * snapshot's point on every change of the keydir adjusts the count. After a drop, a call subtracts its keys or counts
+ * the remaining ones, whichever are fewer. A store that never asks pays nothing.
  */
 public final class SpaceSizes {
 
@@ -164,7 +165,8 @@ public final class SpaceSizes {
     private boolean subtractNext(SpaceCounter counter, Subtraction pending, LiveKeys keys) {
         Subtraction.Step step = pending.read(keys, key -> recentDrop(key, pending.firstSequence()));
         Location record = new Location();
-        // Visible keys are not dropped. This also loads the slots of a keydir image, which must not be read under the lock.
+        // Visible keys are not dropped. This also loads the slots of a keydir image, which must not be read under the
+        // lock.
         step.keys.removeIf(key -> {
             Fingerprint fingerprint = reads.fingerprint(key);
             return reads.findWhileOpen(fingerprint.high, fingerprint.low, key, record);
@@ -410,7 +412,13 @@ public final class SpaceSizes {
     /** Without memory for an expiry, the counters are discarded, and the write is not affected. */
     @GuardedBy("lock")
     private void change(
-            @Nullable SpaceCounter counter, long high, int low, Key key, @Nullable Location previous, boolean present, long expiry) {
+            @Nullable SpaceCounter counter,
+            long high,
+            int low,
+            Key key,
+            @Nullable Location previous,
+            boolean present,
+            long expiry) {
         try {
             if (counter != null && previous != null) {
                 counter.remove(high, low, key, previous);

@@ -14,8 +14,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A walk, in key order, that takes the keys of some unfinished drops out of a {@link SpaceCounter}. The purge removes the
- * same keys meanwhile, so the counter asks {@link #hasPassed} before it subtracts one of those.
+ * A walk, in key order, that takes the keys of some unfinished drops out of a {@link SpaceCounter}. The purge removes
+ * the same keys meanwhile, so the counter asks {@link #hasPassed} before it subtracts one of those.
  *
  * <p>Any thread may {@link #read} the next step. Only {@link #advance} changes the walk, under the publication lock.
  */
@@ -80,7 +80,10 @@ final class Subtraction {
             byte[] stop = step.cost >= STEP_KEYS || range.isEmpty()
                     ? range.from()
                     : store.walkRecords(
-                            range, olderDrop.apply(range.from()), segment -> segment.minSequence() < sequence, record -> {
+                            range,
+                            olderDrop.apply(range.from()),
+                            segment -> segment.minSequence() < sequence,
+                            record -> {
                                 if (step.cost++ >= STEP_KEYS) {
                                     return false;
                                 }

@@ -323,7 +323,8 @@ public final class Snapshots {
 
     /** The replaced segments that this snapshot holds, and the drops that it delays, possibly along with others. */
     long pinnedBytes(OpenSnapshot snapshot) {
-        return files.segmentBytes(snapshot::covers) + delayedBytes(snapshot.point().sequence());
+        return files.segmentBytes(snapshot::covers)
+                + delayedBytes(snapshot.point().sequence());
     }
 
     /** Replaces the list of the drops that snapshots hold up. */
