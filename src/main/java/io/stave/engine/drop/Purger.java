@@ -8,7 +8,7 @@ import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
 import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.common.Worker;
-import io.stave.engine.drop.Pass.Mode;
+import io.stave.engine.drop.WaitPolicy.Mode;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;

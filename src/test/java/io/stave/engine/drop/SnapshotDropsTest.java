@@ -115,7 +115,7 @@ class SnapshotDropsTest extends DropStores {
                     store.merge();
 
                     long garbage = store.stats().space().deadBytes();
-                    assertTrue(garbage <= (Pass.MAX_DELAYED_SEGMENTS + 1) * SEGMENT, garbage + " bytes");
+                    assertTrue(garbage <= (WaitPolicy.MAX_DELAYED_SEGMENTS + 1) * SEGMENT, garbage + " bytes");
                 }
                 assertTrue(store.stats().keys() >= 300);
                 assertEquals(330, keys(report).size());
