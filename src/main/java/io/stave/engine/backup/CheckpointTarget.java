@@ -9,6 +9,7 @@ import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.io.StoreDirectory;
@@ -145,7 +146,7 @@ final class CheckpointTarget implements Closeable {
             // The filters of the old hints are wrong if a repair has given the source a new secret.
             boolean sameSecret = previous == null || previous.secret().equals(source.secret());
             for (ListedSegment segment : segments) {
-                if (isKept(segment) && copier.mayKeep(SegmentNames.segment(segment.id()))) {
+                if (isKept(segment, copier) && copier.mayKeep(SegmentNames.segment(segment.id()))) {
                     kept++;
                     if (!sameSecret) {
                         copier.replaceHint(segment);
@@ -155,7 +156,7 @@ final class CheckpointTarget implements Closeable {
                 }
             }
             for (BlobReference blob : content.blobs()) {
-                if (isKept(blob) && copier.mayKeep(blob.file())) {
+                if (isKept(blob, copier) && copier.mayKeep(blob.file())) {
                     kept++;
                 } else {
                     copier.transfer(blob);
@@ -186,10 +187,13 @@ final class CheckpointTarget implements Closeable {
         if (!there.storeId().equals(segment.storeId())
                 || there.length() != segment.length()
                 || there.digest() != segment.digest()) {
-            throw new IllegalArgumentException(
-                    directory.path() + " holds a checkpoint with another " + SegmentNames.segment(segment.id())
-                            + ": the store has since been rolled back to an earlier state");
+            throw diverged(segment);
         }
+    }
+
+    private IllegalArgumentException diverged(ListedSegment segment) {
+        return new IllegalArgumentException(directory.path() + " holds a checkpoint with another "
+                + SegmentNames.segment(segment.id()) + ": the store has since been rolled back to an earlier state");
     }
 
     private Optional<ListedSegment> known(long id) {
@@ -197,33 +201,40 @@ final class CheckpointTarget implements Closeable {
     }
 
     /** Whether the segment is already present. A listed segment with a bad file is copied again. */
-    private boolean isKept(ListedSegment segment) throws IOException {
+    private boolean isKept(ListedSegment segment, FileCopier copier) throws IOException {
         if (known(segment.id()).isEmpty()) {
             return false;
         }
         try {
             SegmentVerifier.check(listed -> directory.open(SegmentNames.segment(listed.id())), segment);
-            return true;
         } catch (CorruptionException e) {
             delete(segment.id());
             return false;
         }
+        if (copier.hasOther(SegmentNames.segment(segment.id()), SegmentHeader.MAGIC, SegmentHeader.VERSION)) {
+            throw diverged(segment);
+        }
+        return true;
     }
 
     /**
      * Whether the blob is already present. A blob gets its final name only once it is complete and verified, so
-     * checking its chunk table is enough.
+     * checking its header and chunk table is enough.
      */
-    private boolean isKept(BlobReference blob) throws IOException {
+    private boolean isKept(BlobReference blob, FileCopier copier) throws IOException {
         try {
             BlobFile.open(directory, blob).close();
-            return true;
         } catch (NoSuchFileException e) {
             return false;
         } catch (CorruptionException e) {
             directory.delete(blob.file());
             return false;
         }
+        if (copier.hasOther(blob.file(), BlobFile.MAGIC, BlobFile.VERSION)) {
+            directory.delete(blob.file());
+            return false;
+        }
+        return true;
     }
 
     /**

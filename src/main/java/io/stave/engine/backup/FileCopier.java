@@ -165,6 +165,18 @@ final class FileCopier {
     }
 
     /**
+     * Whether the source has another file under the name of an intact one in the target. Their checksums may be equal,
+     * but not their nonces. A damaged or missing source file proves nothing.
+     */
+    boolean hasOther(String name, long magic, int version) throws IOException {
+        try (ReadableFile file = source.open(name)) {
+            return !FileHeader.read(file, magic, version).equals(header(target, name));
+        } catch (CorruptionException | NoSuchFileException e) {
+            return false;
+        }
+    }
+
+    /**
      * Whether an existing file may be kept. It may not if it is a hard link to the store's file and links are not
      * allowed.
      */

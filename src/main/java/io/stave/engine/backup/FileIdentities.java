@@ -1,15 +1,20 @@
 package io.stave.engine.backup;
 
 import io.stave.CheckpointFile;
+import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.image.KeydirImage;
+import io.stave.engine.format.image.TableFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.keydir.SavedTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -19,22 +24,35 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Lists the files of a finished checkpoint, and identifies their content without reading it all.
+ * Lists the files of a finished checkpoint, and identifies their content without reading any value.
  *
- * <p>A name is not enough, since ids repeat after a rollback, and hints and tables are rewritten. A segment is
- * identified by its store and its digest. Every other file begins with a header that names its store, and ends with a
- * checksum that depends on all of its content.
+ * <p>A name is not enough, since ids repeat in forks and after a rollback, and hints and tables are rewritten. So an
+ * identity is the SHA-256 of the name and of:
+ *
+ * <ul>
+ *   <li>a segment's header and digest, or a blob's header and all its chunk checksums
+ *   <li>the identity of a hint's segment, which determines the entries, and the checksums of its index and filter,
+ *       which depend on their layout and on the secret
+ *   <li>a table's header, which names an epoch, and its last block, whose checksums cover all the rest
+ *   <li>the whole MANIFEST
+ * </ul>
+ *
+ * <p>Checksums alone do not identify what the application wrote. A CRC is linear, so it is the same for all values of
+ * one length that end with their own CRC, and changes can cancel out in a CRC of CRCs. The nonce in the header of a
+ * segment or blob tells such files apart. For files without one, the stored checksums are hashed, not their CRC.
  */
 final class FileIdentities {
 
-    /** Covers a header, or the last block of a table. */
-    private static final int SAMPLE_BYTES = 512;
-
     private static final int IDENTITY_BYTES = 16;
+    private static final int PIECE = 64 << 10;
+    private static final int TABLE_BLOCK = SavedTable.BLOCK_LENGTH;
+
+    /** The checksum of a hint's filter, and some of its bits. */
+    private static final int FILTER_TAIL = 64;
 
     private final StoreDirectory directory;
     private final MessageDigest digest;
-    private final ByteBuffer sample = ByteBuffer.allocate(SAMPLE_BYTES);
+    private final ByteBuffer piece = ByteBuffer.allocate(PIECE).order(ByteOrder.LITTLE_ENDIAN);
     private final List<CheckpointFile> files = new ArrayList<>();
 
     private FileIdentities(StoreDirectory directory) {
@@ -50,45 +68,94 @@ final class FileIdentities {
         FileIdentities identities = new FileIdentities(directory);
         Set<String> present = Set.copyOf(directory.list());
         for (ListedSegment segment : content.segments()) {
-            identities.addSegment(segment);
+            CheckpointFile added = identities.addSegment(segment);
             if (present.contains(HintFile.name(segment.id()))) {
-                identities.addSampled(HintFile.name(segment.id()));
+                identities.addHint(HintFile.name(segment.id()), added);
             }
         }
-        for (var blob : content.blobs()) {
-            identities.addSampled(blob.file());
+        for (BlobReference blob : content.blobs()) {
+            identities.addBlob(blob);
         }
         for (String table : KeydirImage.files(directory)) {
-            identities.addSampled(table);
+            identities.addTable(table);
         }
-        identities.addSampled(ManifestFile.NAME);
+        identities.addManifest();
         return identities.files;
     }
 
-    private void addSegment(ListedSegment segment) throws IOException {
+    private CheckpointFile addSegment(ListedSegment segment) throws IOException {
         try (ReadableFile file = directory.open(SegmentNames.segment(segment.id()))) {
-            update(segment.storeId().high(), segment.storeId().low(), segment.digest(), segment.length());
+            update(file, 0, FileHeader.LENGTH);
+            update(segment.digest(), segment.length());
             add(file.name(), file.length());
+            return files.get(files.size() - 1);
         }
     }
 
-    private void addSampled(String name) throws IOException {
+    private void addHint(String name, CheckpointFile segment) throws IOException {
         try (ReadableFile file = directory.open(name)) {
             long length = file.length();
-            for (long position : new long[] {0, Math.max(0, length - SAMPLE_BYTES)}) {
-                file.read(sample.clear(), position);
-                digest.update(sample.flip());
+            digest.update(segment.identity().getBytes(StandardCharsets.UTF_8));
+            update(file, 0, FileHeader.LENGTH);
+            if (piece.limit() == FileHeader.LENGTH) {
+                long indexEnd = HintFile.indexEnd(piece, length);
+                update(file, indexEnd - Long.BYTES, indexEnd);
+                update(file, length - FILTER_TAIL, length);
             }
             add(name, length);
         }
     }
 
-    private void update(long... numbers) {
-        sample.clear();
-        for (long number : numbers) {
-            sample.putLong(number);
+    private void addBlob(BlobReference blob) throws IOException {
+        try (ReadableFile file = directory.open(blob.file())) {
+            update(file, 0, FileHeader.LENGTH);
+            update(file, FileHeader.LENGTH + blob.length(), blob.fileLength());
+            add(file.name(), file.length());
         }
-        digest.update(sample.flip());
+    }
+
+    private void addTable(String name) throws IOException {
+        try (ReadableFile file = directory.open(name)) {
+            long length = file.length();
+            update(file, 0, TABLE_BLOCK);
+            update(file, length - TABLE_BLOCK, length);
+            if (piece.limit() == TABLE_BLOCK && !TableFile.coversEarlierBlocks(piece)) {
+                updateWithBlockChecksums(file, length);
+            }
+            add(name, length);
+        }
+    }
+
+    private void updateWithBlockChecksums(ReadableFile table, long length) throws IOException {
+        for (long at = 0; at < length; at += PIECE) {
+            table.read(piece.clear().limit((int) Math.min(PIECE, length - at)), at);
+            for (int end = TABLE_BLOCK; end <= piece.position(); end += TABLE_BLOCK) {
+                digest.update(piece.slice(end - Integer.BYTES, Integer.BYTES));
+            }
+        }
+    }
+
+    private void addManifest() throws IOException {
+        try (ReadableFile file = directory.open(ManifestFile.NAME)) {
+            update(file, 0, file.length());
+            add(file.name(), file.length());
+        }
+    }
+
+    /** Hashes as much of a range as a possibly damaged file has. The last bytes stay in {@link #piece}. */
+    private void update(ReadableFile file, long from, long to) throws IOException {
+        for (long at = Math.max(0, from); at < to; at += PIECE) {
+            file.read(piece.clear().limit((int) Math.min(PIECE, to - at)), at);
+            digest.update(piece.flip());
+        }
+    }
+
+    private void update(long... numbers) {
+        piece.clear();
+        for (long number : numbers) {
+            piece.putLong(number);
+        }
+        digest.update(piece.flip());
     }
 
     private void add(String name, long length) {

@@ -4,6 +4,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,14 @@ public interface StoreDirectory extends Closeable {
      */
     default @Nullable String identity() {
         return null;
+    }
+
+    /**
+     * Returns a random number for the header of a new segment or blob. Copies of a store reuse the same file ids, and
+     * checksums cannot tell all contents apart. A {@code SecureRandom} would slow down the first write.
+     */
+    default long newNonce() {
+        return ThreadLocalRandom.current().nextLong() ^ System.nanoTime();
     }
 
     /** Returns the sorted names of all entries. */

@@ -107,7 +107,7 @@ public final class SegmentAppender implements Closeable {
         try {
             long length = Math.min(INITIAL_STEP, Math.max(capacity, SegmentHeader.LENGTH));
             file.extend(length);
-            file.write(header.encode(), 0);
+            file.write(header.encode(directory.newNonce()), 0);
             file.force();
             Segment segment = Segment.active(
                     directory,

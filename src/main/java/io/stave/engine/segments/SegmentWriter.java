@@ -110,7 +110,7 @@ public final class SegmentWriter implements Closeable {
         // Allocate before creating the file, in case memory runs out.
         int bytes = (int) Math.max(SegmentHeader.LENGTH + recordLength(dictionary), Math.min(BUFFER, expected));
         ByteBuffer buffer = ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
-        buffer.put(header.encode());
+        buffer.put(header.encode(directory.newNonce()));
         SegmentWriter writer =
                 new SegmentWriter(storeId, id, directory.create(SegmentNames.segment(id)), buffer, output, dictionary);
         writer.appendDictionary(); // fits into the buffer, so it cannot fail

@@ -24,6 +24,7 @@ import io.stave.engine.StoreInternals;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.image.TableFile;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.support.Background;
@@ -139,15 +140,15 @@ class FastCheckpointTest {
         AtomicLong read = new AtomicLong();
         try (GateDirectory target = new GateDirectory(real)) {
             target.rule((operation, name, position, length) -> {
-                if (operation == FileOp.READ) {
-                    assertFalse(GateDirectory.segment(name), name);
+                if (operation == FileOp.READ && !name.equals(ManifestFile.NAME)) {
+                    assertFalse(GateDirectory.segment(name) && position + length > FileHeader.LENGTH, name);
                     read.accumulateAndGet(length, Math::max);
                 }
             });
             CheckpointReport report = StoreInternals.checkpoint(store, target, FAST);
             assertEquals(report.segments() + 1, report.linked());
         }
-        assertEquals(512, read.get(), "only the first and last bytes of the other files");
+        assertEquals(512, read.get(), "only the headers and checksums of the other files");
         assertEquals(content(store), contentOf(real.path()));
     }
 

@@ -367,6 +367,12 @@ public final class SimulatedDirectory implements StoreDirectory {
         force(node(name), name);
     }
 
+    /** A simulation is reproducible byte for byte. */
+    @Override
+    public long newNonce() {
+        return 0;
+    }
+
     @Override
     public synchronized long usableBytes() throws IOException {
         gate.call(Fault.Call.SPACE, "");

@@ -242,6 +242,11 @@ public final class SimulatedProcess implements StoreDirectory {
     }
 
     @Override
+    public long newNonce() {
+        return disk.newNonce();
+    }
+
+    @Override
     public long usableBytes() throws IOException {
         enter();
         return disk.usableBytes();

@@ -33,9 +33,23 @@ public final class BlobOutput implements Closeable {
     /** Creates the file and writes its header. */
     public static BlobOutput create(StoreDirectory directory, StoreId storeId, long id, int chunkLength)
             throws IOException {
-        WritableFile file = directory.create(BlobNames.blob(id));
+        return withHeader(directory, storeId, id, chunkLength, directory.create(BlobNames.blob(id)));
+    }
+
+    /**
+     * Reopens a file from {@link #create}, possibly after a restart. It gets a new nonce, because a copy of the store
+     * may continue it with other chunks.
+     */
+    public static BlobOutput reopen(StoreDirectory directory, StoreId storeId, long id, int chunkLength)
+            throws IOException {
+        return withHeader(directory, storeId, id, chunkLength, directory.reopen(BlobNames.blob(id)));
+    }
+
+    private static BlobOutput withHeader(
+            StoreDirectory directory, StoreId storeId, long id, int chunkLength, WritableFile file) throws IOException {
         try {
             ByteBuffer header = FileHeader.begin(BlobFile.MAGIC, BlobFile.VERSION, storeId, id);
+            header.putLong(FileHeader.FIELDS_OFFSET, directory.newNonce());
             FileHeader.writeChecksum(header);
             file.write(header, 0);
             return new BlobOutput(directory, storeId, id, chunkLength, file);
@@ -43,12 +57,6 @@ public final class BlobOutput implements Closeable {
             file.close();
             throw e;
         }
-    }
-
-    /** Reopens a file from {@link #create}, possibly after a restart. */
-    public static BlobOutput reopen(StoreDirectory directory, StoreId storeId, long id, int chunkLength)
-            throws IOException {
-        return new BlobOutput(directory, storeId, id, chunkLength, directory.reopen(BlobNames.blob(id)));
     }
 
     /**

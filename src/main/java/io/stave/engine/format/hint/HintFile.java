@@ -1,5 +1,6 @@
 package io.stave.engine.format.hint;
 
+import java.nio.ByteBuffer;
 import java.util.HexFormat;
 
 /** Hint file names: the segment id as 16 lowercase hex digits, followed by {@code .hint}. */
@@ -19,5 +20,10 @@ public final class HintFile {
     /** Returns the name that a hint file has while it is being written. */
     public static String temporaryName(long segmentId) {
         return name(segmentId) + TEMPORARY_SUFFIX;
+    }
+
+    /** Returns where the index and its checksum end, given the file's little-endian header. Verifies nothing. */
+    public static long indexEnd(ByteBuffer header, long fileLength) {
+        return fileLength - HintFormat.CHECKSUM_LENGTH - HintFormat.filterBytes(header);
     }
 }

@@ -66,6 +66,11 @@ public final class TableFile {
                 && name.length() == PREFIX.length() + 2 + SUFFIX.length();
     }
 
+    /** Whether a little-endian block has the checksum of all slots so far, which releases before 0.8 did not write. */
+    public static boolean coversEarlierBlocks(ByteBuffer block) {
+        return block.getInt(PAYLOAD) != 0;
+    }
+
     private static long headerLength(long segments) {
         return (SEGMENTS_OFFSET + segments * SEGMENT_LENGTH + CHECKSUM + BLOCK - 1) / BLOCK * BLOCK;
     }

@@ -14,8 +14,8 @@ import java.nio.ByteBuffer;
  * <pre>
  *   36              44              52         60
  *   +---------------+---------------+----------+
- *   | base sequence | predecessor   | zeros    |
- *   | u64           | u64           | 8 bytes  |
+ *   | base sequence | predecessor   | nonce    |
+ *   | u64           | u64           | u64      |
  *   +---------------+---------------+----------+
  * </pre>
  *
@@ -51,18 +51,29 @@ public record SegmentHeader(
 
     private static final int BASE_SEQUENCE_OFFSET = FileHeader.FIELDS_OFFSET;
     private static final int PREDECESSOR_OFFSET = BASE_SEQUENCE_OFFSET + 8;
+    private static final int NONCE_OFFSET = PREDECESSOR_OFFSET + 8;
 
     /** Creates the header of an uncompressed segment. */
     public SegmentHeader(StoreId storeId, long segmentId, long baseSequence, long predecessorId) {
         this(storeId, segmentId, baseSequence, predecessorId, false, false);
     }
 
-    /** Encodes the header into a new buffer, ready for writing. */
+    /** Encodes the header without a nonce. */
     public ByteBuffer encode() {
+        return encode(0);
+    }
+
+    /**
+     * Encodes the header into a new buffer, ready for writing.
+     *
+     * @param nonce from {@link io.stave.engine.io.StoreDirectory#newNonce}; readers ignore it
+     */
+    public ByteBuffer encode(long nonce) {
         int version = allowsDrops ? VERSION : compressed ? COMPRESSED_VERSION : UNCOMPRESSED_VERSION;
         ByteBuffer header = FileHeader.begin(MAGIC, version, storeId, segmentId);
         header.putLong(BASE_SEQUENCE_OFFSET, baseSequence);
         header.putLong(PREDECESSOR_OFFSET, predecessorId);
+        header.putLong(NONCE_OFFSET, nonce);
         FileHeader.writeChecksum(header);
         return header;
     }
