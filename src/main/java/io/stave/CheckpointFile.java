@@ -14,7 +14,8 @@ import java.util.Objects;
  * versions of one hint, or of one table of the keydir image, are also told apart by 32-bit checksums.
  *
  * @param name the name in the checkpoint's directory. Different files can have the same name
- * @param length the length in bytes
+ * @param length the length of this file in bytes. A segment or blob may have unused bytes after its content, which
+ *     copies and restores omit. So files with the same identity can differ in length, and any of them restores
  * @param identity 32 hexadecimal digits that stand for the name and the content, across checkpoints, restarts and
  *     stores. Release 0.8 computed other identities for the same files
  * @since 0.8

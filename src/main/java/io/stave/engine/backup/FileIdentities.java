@@ -158,8 +158,8 @@ final class FileIdentities {
         digest.update(piece.flip());
     }
 
+    /** The file's length is not hashed, because a copy of a segment or blob omits what follows its content. */
     private void add(String name, long length) {
-        update(length);
         byte[] hash = digest.digest(name.getBytes(StandardCharsets.UTF_8));
         files.add(new CheckpointFile(name, length, HexFormat.of().formatHex(hash, 0, IDENTITY_BYTES)));
     }
