@@ -25,6 +25,7 @@ import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.PinnedFiles;
+import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.write.Publication;
 import java.util.concurrent.ThreadLocalRandom;
 
@@ -37,6 +38,7 @@ public final class Storage {
     final LiveSegments segments;
     final LiveBlobs liveBlobs;
     final PinnedFiles pinnedFiles;
+    final Reclaimer reclaimer;
     final Publication publication;
     final ManifestEditor manifestEditor;
     final DiskSpace space;
@@ -59,7 +61,8 @@ public final class Storage {
         this.load = recovered.load();
         this.keydir = load.keydir();
         this.clock = ExpiryClock.of(options.clock());
-        this.pinnedFiles = new PinnedFiles(segments, context.reclaimer());
+        this.reclaimer = context.reclaimer();
+        this.pinnedFiles = new PinnedFiles(segments, reclaimer);
         this.publication = new Publication(lastSequence);
 
         SegmentSizing sizing =

@@ -52,7 +52,7 @@ public final class WritePath {
         EngineContext engine = storage.engine;
         this.pinnedFiles = storage.pinnedFiles;
         HintProducer hints = new HintProducer(engine);
-        this.sealer = new Sealer(engine, hints, sealed);
+        this.sealer = new Sealer(engine, hints, storage.reclaimer, sealed);
         this.log = new ActiveLog(engine, options.segmentLength(), hints, sealer);
         this.periodicSync = new PeriodicSync(log, this::appendSyncMarker, changeSignal, engine);
         this.keydirUpdater = new KeydirUpdater(

@@ -283,6 +283,15 @@ public final class RealDirectory implements StoreDirectory {
 
     @Override
     public void truncate(String name, long length) throws IOException {
+        truncate(name, length, true);
+    }
+
+    @Override
+    public void trim(String name, long length) throws IOException {
+        truncate(name, length, false);
+    }
+
+    private void truncate(String name, long length, boolean sync) throws IOException {
         try (PositionalChannel channel = openToWrite(name, StandardOpenOption.WRITE)) {
             long present = channel.length();
             if (length > present) {
@@ -294,7 +303,9 @@ public final class RealDirectory implements StoreDirectory {
             } catch (IOException e) {
                 throw windows != null && channel.length() == present ? WindowsFiles.inUse(path.resolve(name), e) : e;
             }
-            channel.force(false);
+            if (sync) {
+                channel.force(false);
+            }
         }
     }
 

@@ -106,6 +106,11 @@ public interface StoreDirectory extends Closeable {
      */
     void truncate(String name, long length) throws IOException;
 
+    /** Like {@link #truncate}, for a file that is valid with either length. It need not sync. */
+    default void trim(String name, long length) throws IOException {
+        truncate(name, length);
+    }
+
     /**
      * Renames a file atomically, replacing the target. Sync the file first, or power loss may leave the target empty.
      * Durable after {@link #forceNames()}.

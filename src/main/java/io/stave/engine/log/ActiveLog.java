@@ -228,8 +228,11 @@ public final class ActiveLog implements AutoCloseable {
         closeActive();
     }
 
-    /** Like {@link #roll}, for a caller that is likely to roll again before a segment is half full. Leader only. */
+    /** Like {@link #roll}, for a checkpoint, which is likely to recur before a segment is half full. Leader only. */
     public void rollEarly() {
+        if (active != null) {
+            active.endEarly();
+        }
         next.stayAhead();
         roll();
     }

@@ -3,11 +3,14 @@ package io.stave.engine.log;
 import io.stave.StaveException;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.RecoverableErrors.Work;
+import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.ObsoleteFiles;
+import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.SegmentAppender;
 import java.io.IOException;
@@ -17,7 +20,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Seals full segments in the background, in log order: fsync, write the hint, update the MANIFEST.
+ * Seals full segments in the background, in log order: fsync, write the hint, update the MANIFEST. A segment that a
+ * checkpoint has ended also loses its trailing zeros, which the checkpoint would otherwise link and its users upload.
  *
  * <p>Durability does not depend on sealing, because recovery scans every segment that the MANIFEST does not list as
  * sealed.
@@ -28,6 +32,8 @@ public final class Sealer {
     private final ManifestEditor manifestEditor;
     private final LiveSegments segments;
     private final HintProducer hints;
+    private final Reclaimer reclaimer;
+    private final StoreLog logger;
     private final BackgroundErrorHandler errorHandler;
     private final Runnable afterSeal;
     private final Worker worker;
@@ -36,11 +42,13 @@ public final class Sealer {
     private @Nullable StaveException failure;
 
     /** Creates a sealer that runs {@code afterSeal} after each segment. */
-    public Sealer(EngineContext store, HintProducer hints, Runnable afterSeal) {
+    public Sealer(EngineContext store, HintProducer hints, Reclaimer reclaimer, Runnable afterSeal) {
         this.obsoleteFiles = new ObsoleteFiles(store.directory());
         this.manifestEditor = store.manifestEditor();
         this.segments = store.segments();
         this.hints = hints;
+        this.reclaimer = reclaimer;
+        this.logger = new StoreLog(store.directory().path());
         this.errorHandler = store.errorHandler();
         this.afterSeal = afterSeal;
         this.worker = store.worker("stave-seal", hints::rebuildNextMissing);
@@ -142,13 +150,37 @@ public final class Sealer {
         }
     }
 
-    private void seal(SegmentAppender appender, ListedSegment entry) {
+    private void seal(SegmentAppender appender, ListedSegment entry) throws ForceFailedException {
+        boolean hasZeros = unmapZeros(appender); // first, so that its readers leave during the fsyncs
         hints.make(
                 entry,
                 appender.segment().hint().pendingBytes(),
                 appender.drops().records());
         manifestEditor.seal(entry, appender.drops());
         appender.segment().seal(entry.digest());
+        if (hasZeros) {
+            trim(appender);
+        }
+    }
+
+    private boolean unmapZeros(SegmentAppender appender) {
+        try {
+            return appender.unmapZeros(reclaimer);
+        } catch (IOException | OutOfMemoryError e) {
+            logger.debug("could not map " + appender.segment().name() + " without its zeros", e);
+            return false;
+        }
+    }
+
+    /** The zeros are harmless, and Windows refuses to truncate a mapped file. */
+    private void trim(SegmentAppender appender) throws ForceFailedException {
+        try {
+            appender.trim(reclaimer);
+        } catch (ForceFailedException e) {
+            throw e;
+        } catch (IOException e) {
+            logger.debug("could not trim " + appender.segment().name(), e);
+        }
     }
 
     /** Removes an empty segment: either its first append failed, or it was preallocated and never used. */

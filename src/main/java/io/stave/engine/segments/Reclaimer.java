@@ -6,6 +6,7 @@ import io.stave.engine.common.Worker;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /** Frees retired resources on a background thread as soon as their readers have left. */
 public final class Reclaimer {
@@ -46,7 +47,12 @@ public final class Reclaimer {
 
     /** Waits up to two seconds for everything retired so far to be freed. */
     public void await() {
-        for (int i = 0; i < MAX_AWAIT_POLLS; i++) {
+        await(() -> false);
+    }
+
+    /** Like {@link #await()}, but returns as soon as {@code enough} holds. */
+    public void await(BooleanSupplier enough) {
+        for (int i = 0; i < MAX_AWAIT_POLLS && !enough.getAsBoolean(); i++) {
             CompletableFuture<Integer> waiting = new CompletableFuture<>();
             worker.executeOrRun(() -> {
                 int left = 0;

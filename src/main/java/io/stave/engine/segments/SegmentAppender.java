@@ -44,6 +44,9 @@ public final class SegmentAppender implements Closeable {
 
     private static final int ZERO_PAGE = 4096;
 
+    /** Zeros of up to 1/N of the records are not worth the page faults of a new mapping. */
+    private static final int SLACK_DIVISOR = 16;
+
     private final StoreDirectory directory;
     private final WritableFile file;
     private final SegmentHeader header;
@@ -52,6 +55,11 @@ public final class SegmentAppender implements Closeable {
     private final Digest digest;
     private final ZerosAhead zeros;
     private final DropChanges drops = new DropChanges();
+
+    private volatile boolean endedEarly;
+
+    /** Whether the mapping ends with the records, and all longer ones have been released. */
+    private volatile boolean zerosUnmapped;
 
     // Appending thread only.
     private long capacity;
@@ -402,6 +410,43 @@ public final class SegmentAppender implements Closeable {
     /** Records that a sync marker for {@code offset} has been appended. */
     public void marked(long offset) {
         marked = offset;
+    }
+
+    /** Records that a checkpoint ends the segment. It links the file, whose length must not change after that. */
+    public void endEarly() {
+        endedEarly = true;
+    }
+
+    /**
+     * Prepares {@link #trim} for a segment that was {@linkplain #endEarly ended early}. Call it after {@link #close},
+     * and before the segment is sealed, because from then on a merge may release its mapping.
+     *
+     * @return whether there are zeros to trim
+     */
+    public boolean unmapZeros(Reclaimer reclaimer) throws IOException {
+        if (!endedEarly) {
+            return false;
+        }
+        long length = segment.length();
+        try (ReadableFile readable = directory.open(segment.name())) {
+            if (readable.length() - length <= length / SLACK_DIVISOR) {
+                return false;
+            }
+            Mapping longer = segment.remap(readable.map(length));
+            reclaimer.retire(() -> {
+                longer.release();
+                zerosUnmapped = true;
+            });
+            return true;
+        }
+    }
+
+    /** Cuts off the zeros after the records, unless a read that may still touch them is stuck (I9). */
+    public void trim(Reclaimer reclaimer) throws IOException {
+        reclaimer.await(() -> zerosUnmapped);
+        if (zerosUnmapped) {
+            directory.trim(segment.name(), segment.length());
+        }
     }
 
     /** Closes the file. The segment remains readable. */

@@ -19,6 +19,7 @@ import io.stave.engine.support.QuietLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -212,8 +213,8 @@ class RestoreTest {
         try (Stave store = Stave.open(storePath, OPTIONS)) {
             CheckpointStores.write(store, 0, 3);
             store.checkpoint(checkpoint);
+            Files.write(segments(storePath).get(0), new byte[4096], StandardOpenOption.APPEND); // as if not trimmed
             long length = Files.size(segments(storePath).get(0));
-            assertTrue(length > manifest(storePath).segments().get(0).length(), "the file has a zero-filled tail");
             content(checkpoint);
             assertEquals(length, Files.size(segments(storePath).get(0)));
         }
