@@ -55,7 +55,7 @@ import org.jspecify.annotations.Nullable;
  *       segment. Every segment then contains only earlier records, in complete batches, and will not be appended to.
  *       Writers wait only for this step.
  *   <li>The segments are sealed in the background as usual, and then linked or copied. Until then they are protected
- *       from deletion by merges, and the keydir image does not advance.
+ *       from deletion by merges, and newer tables of the keydir image are held back.
  * </ol>
  *
  * <p>The second steps run in the order of their points, so a directory never goes back to an earlier state.
@@ -83,6 +83,7 @@ public final class Checkpoints {
     /** What a checkpoint holds between its two steps. */
     private final class Point implements AutoCloseable {
         final long started;
+        final ImageSaver.Hold image;
 
         /** Also keeps the blobs whose last reference is replaced later. */
         final FilePin files;
@@ -94,8 +95,9 @@ public final class Checkpoints {
                 manifestEditor.allowsDrops() ? reads.drops().list() : null;
 
         /** Created by the write leader. */
-        Point(long started) {
+        Point(long started, ImageSaver.Hold image) {
             this.started = started;
+            this.image = image;
             this.blobs = liveBlobs.list();
             this.files = pin.get();
         }
@@ -103,7 +105,7 @@ public final class Checkpoints {
         @Override
         public void close() {
             try (files) {
-                imageSaver.resume();
+                image.release();
             } finally {
                 lock.lock();
                 try {
@@ -235,17 +237,17 @@ public final class Checkpoints {
 
     private Point rollAndPin(long started) {
         AtomicReference<@Nullable Point> fixed = new AtomicReference<>();
-        imageSaver.pause();
+        ImageSaver.Hold image = imageSaver.hold();
         try {
             writeQueue.forceThen(() -> {
                 log.rollEarly();
-                fixed.set(new Point(started));
+                fixed.set(new Point(started, image));
             });
             return Objects.requireNonNull(fixed.get());
         } catch (Throwable e) {
             Point point = fixed.get();
             if (point == null) {
-                imageSaver.resume();
+                image.release();
             } else {
                 point.close();
             }

@@ -16,6 +16,8 @@ import io.stave.engine.recovery.KeydirLoad;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -30,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The image is a cache. It is deleted when the store is small or needs the disk space, and a failure to save it
  * costs only time at the next open, unless an fsync failed (I8).
  *
+ * <p>A checkpoint cannot use a table that was copied after its point in time. So a batch is published only once the
+ * checkpoints that were unfinished when it was written have ended. Later ones do not delay it.
+ *
  * <p>Thread-safe. An inline store saves only on request.
  */
 public final class ImageSaver {
@@ -39,6 +44,23 @@ public final class ImageSaver {
 
     private static final long CLOSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** Holds back the tables that are copied from now on. */
+    public final class Hold {
+        private Hold() {}
+
+        public void release() {
+            holds.remove(this);
+            publishInBackground();
+        }
+    }
+
+    /** Tables in temporary files, with the count of changes before them and the holds that they wait for. */
+    private record Batch(List<Integer> tables, long changes, Set<Hold> holds) {}
+
+    private interface Step {
+        boolean run() throws IOException;
+    }
 
     private final EngineContext store;
     private final KeydirLoad load;
@@ -56,7 +78,10 @@ public final class ImageSaver {
     /** Whether the directory may hold tables. An eviction clears it without the lock. */
     private final AtomicBoolean onDisk;
 
-    private final AtomicInteger pauses = new AtomicInteger();
+    private final Set<Hold> holds = ConcurrentHashMap.newKeySet();
+
+    /** Written under the lock. No further table is saved until it is published. */
+    private volatile @Nullable Batch unpublished;
 
     /** How many more batches to save for {@link #requestCatchUp}. */
     private final AtomicInteger requestedBatches = new AtomicInteger();
@@ -98,13 +123,15 @@ public final class ImageSaver {
 
     /** Saves one batch, and returns whether more may be due. {@code catchUp} includes all tables that are behind. */
     private boolean saveDue(boolean catchUp) {
+        return attempt(() -> publish() && System.nanoTime() - nextAttempt >= 0 && saveBatch(catchUp));
+    }
+
+    /** Runs a step under the lock, and returns false if it fails. */
+    private boolean attempt(Step step) {
         saving.lock();
         try {
             upToDate = false;
-            return pauses.get() == 0
-                    && !store.errorHandler().failed()
-                    && System.nanoTime() - nextAttempt >= 0
-                    && saveBatch(catchUp);
+            return !store.errorHandler().failed() && step.run();
         } catch (StoreClosedException | StoreFailedException e) {
             return false; // a stopped store reports its failure to the next writer
         } catch (IOException | StaveException | UncheckedIOException | OutOfMemoryError e) {
@@ -168,7 +195,7 @@ public final class ImageSaver {
         return policy;
     }
 
-    /** Saves these tables of a compact keydir now, whether or not they are due. */
+    /** Saves these tables of a compact keydir now, whether or not they are due, unless a batch is held back. */
     public void save(List<Integer> tables) throws IOException {
         save(tables, () -> false);
     }
@@ -177,18 +204,49 @@ public final class ImageSaver {
         load.await();
         saving.lock();
         try {
-            SavePolicy current = policy();
+            if (!publish()) {
+                return;
+            }
+            SavePolicy unused = policy(); // forgets an evicted image
             long before = changes.getAsLong();
             onDisk.set(true);
-            List<Integer> tables = writer.save((CompactKeydir) load.keydir(), wanted, stop, () -> pauses.get() > 0);
-            long keys = load.keydir().count();
-            tables.forEach(table -> current.saved(table, before, keys));
-            store.errorHandler().recoverable().succeeded(Work.IMAGE);
-            if (!onDisk.get()) { // evicted meanwhile
-                KeydirImage.delete(store.directory());
-            }
+            List<Integer> tables = writer.prepare((CompactKeydir) load.keydir(), wanted, stop);
+            unpublished = new Batch(tables, before, Set.copyOf(holds));
+            publish();
         } finally {
             saving.unlock();
+        }
+    }
+
+    /** Publishes the last batch, or deletes it after an eviction. Returns false if it is still held back. */
+    private boolean publish() throws IOException {
+        Batch batch = unpublished;
+        if (batch == null) {
+            return true;
+        }
+        if (!onDisk.get()) {
+            unpublished = null;
+            writer.discard(batch.tables);
+            return true;
+        }
+        if (batch.holds.stream().anyMatch(holds::contains)) {
+            return false;
+        }
+        unpublished = null;
+        writer.publish(batch.tables);
+        long keys = load.keydir().count();
+        SavePolicy current = policy();
+        batch.tables.forEach(table -> current.saved(table, batch.changes, keys));
+        store.errorHandler().recoverable().succeeded(Work.IMAGE);
+        if (!onDisk.get()) { // evicted meanwhile
+            KeydirImage.delete(store.directory());
+        }
+        return true;
+    }
+
+    private void publishInBackground() {
+        if (unpublished != null) {
+            worker.execute(() -> attempt(this::publish));
         }
     }
 
@@ -242,6 +300,7 @@ public final class ImageSaver {
             return false;
         }
         upToDate = false;
+        publishInBackground();
         try {
             return KeydirImage.delete(store.directory());
         } catch (IOException e) {
@@ -250,16 +309,11 @@ public final class ImageSaver {
         }
     }
 
-    /**
-     * Until {@link #resume}, saves no table that is copied from now on, so that none gets ahead of a checkpoint. Does
-     * not wait for a running save. Pauses may overlap.
-     */
-    public void pause() {
-        pauses.incrementAndGet();
-    }
-
-    public void resume() {
-        pauses.decrementAndGet();
+    /** Keeps the image from getting ahead of a checkpoint that begins now. Does not wait for a running save. */
+    public Hold hold() {
+        Hold hold = new Hold();
+        holds.add(hold);
+        return hold;
     }
 
     /** Stops the worker. */

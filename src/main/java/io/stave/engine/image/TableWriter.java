@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Copy the table, and note the last appended sequence, which bounds the writes that the copy reflects.
  *   <li>Write and fsync a temporary file.
  *   <li>Fsync the log, so that no crash can undo those writes, and mark it for read-only stores.
- *   <li>Rename the file. The directory needs no fsync, because the previous version stays valid.
+ *   <li>{@linkplain #publish Rename} the file, perhaps much later. The directory needs no fsync, because the previous
+ *       version stays valid.
  * </ol>
  *
  * <p>Not thread-safe.
@@ -63,41 +64,50 @@ public final class TableWriter {
     }
 
     /**
-     * Saves these tables of a fully loaded keydir. They share one fsync of the log.
+     * Writes these tables of a fully loaded keydir to temporary files. They share one fsync of the log.
      *
      * @param stop asked after each table whether to skip the rest
-     * @param paused asked after each copy whether to discard it, and to skip the rest
-     * @return the tables that were saved
+     * @return the tables that were written, for {@link #publish} or {@link #discard}
      */
-    List<Integer> save(CompactKeydir keydir, List<Integer> wanted, BooleanSupplier stop, BooleanSupplier paused)
-            throws IOException {
+    List<Integer> prepare(CompactKeydir keydir, List<Integer> wanted, BooleanSupplier stop) throws IOException {
         List<Integer> tables = new ArrayList<>();
         store.manifestEditor().persistHistory();
         try {
             for (int table : wanted) {
                 tables.add(table);
-                if (!write(keydir, table, paused)) {
-                    tables.remove(tables.size() - 1);
-                    break;
-                }
+                write(keydir, table);
                 if (stop.getAsBoolean()) {
                     break;
                 }
             }
             syncLog.run();
-            for (int table : tables) {
-                directory.rename(temporaryName(table), TableFile.name(table));
-            }
             return tables;
         } catch (ForceFailedException e) {
             throw store.errorHandler().stop(e);
         } catch (IOException | RuntimeException | Error e) {
-            if (!store.errorHandler().failed()) {
-                tables.stream().map(TableWriter::temporaryName).forEach(new ObsoleteFiles(directory)::delete);
-            }
+            discard(tables);
             throw e;
         } finally {
             releaseScratch();
+        }
+    }
+
+    /** Makes prepared tables part of the image. */
+    void publish(List<Integer> tables) throws IOException {
+        try {
+            for (int table : tables) {
+                directory.rename(temporaryName(table), TableFile.name(table));
+            }
+        } catch (IOException | RuntimeException | Error e) {
+            discard(tables);
+            throw e;
+        }
+    }
+
+    /** Deletes prepared tables, unless the store has stopped (I8). */
+    void discard(List<Integer> tables) {
+        if (!store.errorHandler().failed()) {
+            tables.stream().map(TableWriter::temporaryName).forEach(new ObsoleteFiles(directory)::delete);
         }
     }
 
@@ -105,7 +115,7 @@ public final class TableWriter {
         return TableFile.name(table) + ".tmp";
     }
 
-    private boolean write(CompactKeydir keydir, int table, BooleanSupplier paused) throws IOException {
+    private void write(CompactKeydir keydir, int table) throws IOException {
         long watermark = published.getAsLong();
         List<SegmentEntry> segments = store.segments().list().stream()
                 .filter(TableWriter::isIdentifiable)
@@ -118,9 +128,6 @@ public final class TableWriter {
             shape = keydir.copyTable(table, slots);
         } while (shape == null);
         long lastSequence = lastAppended();
-        if (paused.getAsBoolean()) {
-            return false;
-        }
 
         ManifestEditor manifest = store.manifestEditor();
         TableHeader header = new TableHeader(
@@ -137,7 +144,6 @@ public final class TableWriter {
             TableFile.write(file, header, slots);
             file.force();
         }
-        return true;
     }
 
     /** A segment with neither a digest nor a sequence could be mistaken for one that gets its id after a rollback. */

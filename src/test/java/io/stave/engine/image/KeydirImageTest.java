@@ -395,20 +395,21 @@ class KeydirImageTest {
     }
 
     @Test
-    void pauseEndsABatchAfterTheCurrentTable() throws Exception {
+    void heldBatchIsPublishedOnRelease() throws Exception {
         GateDirectory gate = new GateDirectory(disk);
         try (Stave store = Engine.open(gate, OPTIONS, EngineSettings.INLINE.withImageKeys(KEYS))) {
             fill(store, 1);
             ImageSaver saver = StoreInternals.imageSaver(store);
-            AtomicBoolean paused = new AtomicBoolean();
+            AtomicReference<ImageSaver.Hold> hold = new AtomicReference<>();
             gate.rule((operation, name, position, length) -> {
-                if (name.startsWith(TableFile.name(0)) && !paused.getAndSet(true)) {
-                    saver.pause();
+                if (name.startsWith(TableFile.name(0)) && hold.get() == null) {
+                    hold.set(saver.hold());
                 }
             });
             saver.catchUp();
-            assertEquals(List.of(TableFile.name(0)), KeydirImage.files(disk));
-            saver.resume();
+            assertEquals(List.of(), KeydirImage.files(disk));
+            hold.get().release();
+            assertEquals(SavePolicy.BATCH, KeydirImage.files(disk).size());
             saver.catchUp();
             assertEquals(CompactKeydir.stripes(), KeydirImage.files(disk).size());
         }
