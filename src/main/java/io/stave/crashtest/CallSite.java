@@ -10,9 +10,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A place in the application that writes, or that reports an operation as done: a line together with all its callers,
- * because the innermost frames are often shared helpers. Faults are aimed at the nth call from a site rather than at
- * the nth write, because threads interleave differently in every run.
+ * A place in the application that writes, takes a checkpoint or reports an operation as done: a line together with all
+ * its callers, because the innermost frames are often shared helpers. Faults are aimed at the nth call from a site
+ * rather than at the nth write, because threads interleave differently in every run.
  *
  * @param frames the application's frames, innermost first, each on a new line
  */
@@ -20,6 +20,7 @@ record CallSite(Call call, String frames) implements Serializable {
 
     enum Call {
         WRITE,
+        CHECKPOINT,
         DONE
     }
 

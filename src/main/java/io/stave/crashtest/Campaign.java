@@ -137,6 +137,7 @@ record Campaign(Application application, CrashTest.Check check, Faults faults, l
         List<String> writes = runner.events(Event.WROTE);
         List<CallSite> calls = new ArrayList<>();
         writes.forEach(frames -> calls.add(new CallSite(Call.WRITE, frames)));
+        runner.events(Event.CHECKPOINTING).forEach(frames -> calls.add(new CallSite(Call.CHECKPOINT, frames)));
         runner.events(Event.REPORTED).forEach(frames -> calls.add(new CallSite(Call.DONE, frames)));
         List<String> output = Files.readAllLines(runner.directory().resolve("child.log"));
         if (writes.isEmpty()) {

@@ -30,8 +30,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Then, for each fault, the workload runs on a new store in a child JVM under Byteman, and the store is reopened and
  * checked. Each call site that writes is tried with a kill after the write, a kill while the write is held back, and an
- * I/O failure. Further kills and I/O failures strike inside the store. A kill does not lose the page cache, so writes
- * that were not fsynced survive it; {@link #powerCuts} tests those.
+ * I/O failure, and each that takes a checkpoint with the last two. Further kills and I/O failures strike inside the
+ * store. A kill does not lose the page cache, so writes that were not fsynced survive it; {@link #powerCuts} tests
+ * those.
  *
  * <p>Call {@link #verify} from a JUnit test. Instances are not thread-safe.
  *

@@ -45,7 +45,7 @@ record Faults(
     /**
      * What the workload does without faults.
      *
-     * @param calls the site of each write, in order, and of each call of {@code done}, in order
+     * @param calls the site of each write, each checkpoint and each call of {@code done}, each kind in order
      * @param hits how often it reaches each of the {@linkplain #counted counted} rules
      */
     record Baseline(List<CallSite> calls, Map<Rule, Integer> hits) {

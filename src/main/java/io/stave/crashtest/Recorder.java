@@ -145,7 +145,7 @@ final class Recorder {
     }
 
     /** A thread that sleeps or waits for a monitor may be about to report. Waiting for a future parks it. */
-    private static boolean isRunning(Thread thread) {
+    static boolean isRunning(Thread thread) {
         Thread.State state = thread.getState();
         return state == Thread.State.RUNNABLE
                 || state == Thread.State.BLOCKED

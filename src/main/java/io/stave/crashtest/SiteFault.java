@@ -13,6 +13,10 @@ enum SiteFault {
     HELD_WRITE("write N held back", Call.WRITE, 4, "killed while holding back the write"),
     /** Finds a write whose failure is ignored. */
     FAILED_WRITE("write N fails", Call.WRITE, 4, "the write that failed began"),
+    /** Finds code that relies on a checkpoint before it has completed. */
+    HELD_CHECKPOINT("checkpoint N held back", Call.CHECKPOINT, 4, "killed while holding back the checkpoint"),
+    /** Finds a checkpoint whose failure is ignored. */
+    FAILED_CHECKPOINT("checkpoint N fails", Call.CHECKPOINT, 4, "the checkpoint that failed began"),
     /** Finds an operation that is reported as done before its write is fsynced. */
     POWER_CUT("power cut at done N", Call.DONE, 4, "the power was cut at the call of done");
 

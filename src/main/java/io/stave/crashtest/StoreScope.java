@@ -22,6 +22,8 @@ final class StoreScope {
     private static final Map<String, String> PATHS = Map.ofEntries(
             entry("Engine", "$0.components.directory.path()"),
             entry("StoreCloser", "$0.components.directory.path()"),
+            entry("backup.CheckpointTarget.fill", "$4.source.path()"),
+            entry("backup.Checkpoints", FIELD),
             entry("blob.Blobs", FIELD),
             entry("changes.ChangeCursor", "$0.store.blobs.directory.path()"),
             entry("format.blob.BlobOutput", FIELD),

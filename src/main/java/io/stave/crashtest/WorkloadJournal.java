@@ -27,6 +27,8 @@ final class WorkloadJournal {
         WROTE,
         /** The store has failed a write or a sync from this call site. */
         FAILED,
+        /** A checkpoint from this call site has fixed its point in time. */
+        CHECKPOINTING,
         /** The workload has reported this operation. */
         DONE,
         /** The workload has reported an operation from this call site. */

@@ -133,7 +133,7 @@ final class WorkloadRunner extends Runner {
     @Override
     protected void verify() throws IOException, InterruptedException {
         CallSite site = trial.site();
-        if (problems.isEmpty() && site != null && fired.isEmpty() && trial.retry() == null) {
+        if (problems.isEmpty() && site != null && fired.isEmpty() && trial.retry() == null && !wasReached(site)) {
             problems.add("the fault was never injected, because no further run reached the call" + site.frames()
                     + "\nmake the workload take the same path in every run, or select other faults with only(...)");
             return;
@@ -150,6 +150,14 @@ final class WorkloadRunner extends Runner {
         if (!problems.isEmpty()) {
             problems.add(blame(!fired.isEmpty()));
         }
+    }
+
+    /** A checkpoint may end before its fault, for example because the store is closed. */
+    private boolean wasReached(CallSite site) throws IOException {
+        return site.call() == CallSite.Call.CHECKPOINT
+                && events(Event.CHECKPOINTING).stream().anyMatch(frames -> new CallSite(site.call(), frames)
+                        .fromAnyCaller()
+                        .equals(site));
     }
 
     private String blame(boolean injected) throws IOException {

@@ -11,12 +11,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Follows the workload in a child JVM, called by the rules of {@code trace.btm} and {@code sites.btm}. It journals the
- * call sites of writes, and recognizes the call that a {@link SiteFault} is aimed at. For other faults it merges
- * between writes, so that a small workload reaches the rules in rolls, seals and merges.
+ * call sites of writes and checkpoints, and recognizes the call that a {@link SiteFault} is aimed at. For other faults
+ * it merges between writes, so that a small workload reaches the rules in rolls, seals and merges.
  */
 final class WriteTracer {
 
@@ -26,9 +27,12 @@ final class WriteTracer {
     /** A write that has joined a group. */
     private record Write(CallSite site, long sequence, Thread thread) {}
 
+    /** A checkpoint, which is known by the {@link System#nanoTime} of its call on whichever thread finishes it. */
+    private record Checkpoint(long started, Thread thread) {}
+
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** The workload is waiting for a held write if it has not run during this many polls. */
+    /** The workload is waiting for a held write or checkpoint if it has not run during this many polls. */
     private static final int IDLE_POLLS = 25;
 
     /** Ends a hold if the workload spins, or blocks in native code. */
@@ -47,6 +51,7 @@ final class WriteTracer {
     private final AtomicInteger writes = new AtomicInteger();
 
     private volatile @Nullable Write targetWrite;
+    private volatile @Nullable Checkpoint targetCheckpoint;
 
     /** Futures complete in order, so no asynchronous write is pending once this one is done. */
     private volatile CompletableFuture<?> lastAsync = CompletableFuture.completedFuture(0L);
@@ -173,18 +178,45 @@ final class WriteTracer {
     static void holdBack() {
         WriteTracer tracer = installed;
         Write write = tracer == null ? null : tracer.targetWrite;
-        if (tracer == null || write == null) {
-            return;
-        }
-        boolean unused = Thread.interrupted(); // parking would not wait, and the JVM is about to be killed
-        for (int polls = 0, idle = 0; polls < MAX_POLLS && idle < IDLE_POLLS; polls++) {
-            LockSupport.parkNanos(POLL_NANOS);
-            idle = isRunning(tracer.workload) || isRunning(write.thread) ? 0 : idle + 1;
+        if (tracer != null && write != null) {
+            tracer.awaitIdle(write.thread, thread -> thread.getState() == Thread.State.RUNNABLE);
         }
     }
 
-    private static boolean isRunning(Thread thread) {
-        return !thread.equals(Thread.currentThread()) && thread.getState() == Thread.State.RUNNABLE;
+    /** Called by the application's thread, before any thread can finish the checkpoint. */
+    static void checkpointing(long started) {
+        WriteTracer tracer = installed;
+        if (tracer != null) {
+            CallSite site = CallSite.current(Call.CHECKPOINT);
+            tracer.journal.add(Event.CHECKPOINTING, site.frames());
+            if (tracer.isTarget(site)) {
+                tracer.targetCheckpoint = new Checkpoint(started, Thread.currentThread());
+            }
+        }
+    }
+
+    static boolean isTargetCheckpoint(long started) {
+        WriteTracer tracer = installed;
+        Checkpoint checkpoint = tracer == null ? null : tracer.targetCheckpoint;
+        return checkpoint != null && checkpoint.started == started;
+    }
+
+    /** Like {@link #holdBack}. It also outlasts a sleep, since applications expect a checkpoint to take a while. */
+    static void holdBackCheckpoint() {
+        WriteTracer tracer = installed;
+        Checkpoint checkpoint = tracer == null ? null : tracer.targetCheckpoint;
+        if (tracer != null && checkpoint != null) {
+            tracer.awaitIdle(checkpoint.thread, Recorder::isRunning);
+        }
+    }
+
+    private void awaitIdle(Thread caller, Predicate<Thread> isRunning) {
+        Predicate<Thread> runsOn = isRunning.and(thread -> !thread.equals(Thread.currentThread()));
+        boolean unused = Thread.interrupted(); // parking would not wait, and the JVM is about to be killed
+        for (int polls = 0, idle = 0; polls < MAX_POLLS && idle < IDLE_POLLS; polls++) {
+            LockSupport.parkNanos(POLL_NANOS);
+            idle = runsOn.test(workload) || runsOn.test(caller) ? 0 : idle + 1;
+        }
     }
 
     private synchronized boolean isTarget(CallSite site) {
