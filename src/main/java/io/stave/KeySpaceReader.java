@@ -43,7 +43,7 @@ public interface KeySpaceReader {
 
     /**
      * Opens the value of a key for streaming or random access, like {@link StaveReader#openReader}. The reader stays
-     * valid after a snapshot is closed. A transaction reads the whole value into memory first.
+     * valid after a snapshot is closed or a transaction has ended; see {@link Transaction#openReader}.
      *
      * @param key the key
      * @return a reader, which the caller must close, or null if the key is absent

@@ -72,11 +72,12 @@ import org.jspecify.annotations.Nullable;
  * {@value Stave#MAX_BATCH_BYTES} bytes for all writes and the keys read one by one. The call that would exceed this
  * throws, and the attempt then cannot commit; only a range delete that is too large just does nothing. Each write takes
  * about 180 bytes of heap in addition, and twice that during the commit. The values of those keys stay on the heap
- * until the attempt ends, unless only {@code contains} has read them. Each cursor keeps about 400 bytes and twice its
- * bounds and last key until the attempt ends, however much it reads and however much is written meanwhile. Beyond
- * 10,000 cursors, that may add up to another 64 MiB. Arrays are copied in both directions. Methods throw
- * {@link IllegalArgumentException} for a key space of another store, and {@link IllegalStateException} if called by
- * another thread or after the function has returned; so do the ranges, cursors and readers of a transaction.
+ * until the attempt ends, unless only {@code contains} has read them, or they are blobs that were only streamed. Each
+ * cursor keeps about 400 bytes and twice its bounds and last key until the attempt ends, however much it reads and
+ * however much is written meanwhile. Beyond 10,000 cursors, that may add up to another 64 MiB. Arrays are copied in
+ * both directions. Methods throw {@link IllegalArgumentException} for a key space of another store, and
+ * {@link IllegalStateException} if called by another thread or after the function has returned; so do the ranges,
+ * cursors and readers of a transaction.
  *
  * @since 0.4
  */
@@ -221,6 +222,10 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
 
     /**
      * {@inheritDoc}
+     *
+     * <p>A blob is streamed from its file, and the reader stays valid after the transaction has ended. If the attempt
+     * of a function fails or is retried, its readers of blobs are closed. A function that opens a blob and reads the
+     * key again may see a newer value, and is then retried.
      *
      * @since 0.7
      */

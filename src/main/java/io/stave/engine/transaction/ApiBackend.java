@@ -1,6 +1,7 @@
 package io.stave.engine.transaction;
 
 import io.stave.Batch;
+import io.stave.BlobReader;
 import io.stave.Entry;
 import io.stave.Stave;
 import io.stave.WriteOptions;
@@ -10,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs an attempt on an application's implementation of {@link Stave}, through the public API: it reads only published
@@ -34,7 +36,7 @@ final class ApiBackend implements Backend {
     @Override
     public VersionedValue read(byte[] key, boolean withValue) {
         VersionedValue value = reread(key, withValue);
-        versions.put(ByteBuffer.wrap(key), value.version());
+        require(key, value);
         return value;
     }
 
@@ -45,6 +47,16 @@ final class ApiBackend implements Backend {
                 ? VersionedValue.ABSENT
                 : new VersionedValue(
                         withValue ? entry.value() : null, entry.version(), ExpiryClock.millis(entry.expiry()), null);
+    }
+
+    @Override
+    public @Nullable BlobReader open(byte[] key) {
+        return store.openReader(key);
+    }
+
+    @Override
+    public void require(byte[] key, VersionedValue found) {
+        versions.put(ByteBuffer.wrap(key), found.version());
     }
 
     @Override

@@ -1,8 +1,10 @@
 package io.stave.engine.transaction;
 
+import io.stave.BlobReader;
 import io.stave.WriteOptions;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.read.VersionedValue;
+import org.jspecify.annotations.Nullable;
 
 /** The store as one {@link TransactionAttempt} uses it. It remembers the attempt's reads in order to validate them. */
 sealed interface Backend extends AutoCloseable permits EngineBackend, ApiBackend {
@@ -30,6 +32,13 @@ sealed interface Backend extends AutoCloseable permits EngineBackend, ApiBackend
 
     /** Reads a key again, without changing the version that it is required to have. */
     VersionedValue reread(byte[] key, boolean withValue);
+
+    /** Like {@link #reread}, but a blob is left in its file. The caller must close the reader. */
+    @Nullable
+    BlobReader open(byte[] key);
+
+    /** Requires a key to keep the version that {@link #open} has found. The array is retained. */
+    void require(byte[] key, VersionedValue found);
 
     /**
      * Applies the writes if all reads are still current, and returns whether they were. On success, the writes and

@@ -1,5 +1,6 @@
 package io.stave.engine.transaction;
 
+import io.stave.BlobReader;
 import io.stave.Durability;
 import io.stave.Stave;
 import io.stave.WriteOptions;
@@ -17,6 +18,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Runs an attempt on the engine, where it reads pending writes and can read ranges. */
 @SuppressWarnings("ByteBufferBackingArray") // keys wrap whole arrays
@@ -75,6 +77,21 @@ sealed class EngineBackend implements Backend permits SnapshotBackend {
     @Override
     public VersionedValue reread(byte[] key, boolean withValue) {
         return reads.peek(key, withValue);
+    }
+
+    @Override
+    public @Nullable BlobReader open(byte[] key) {
+        Object jfrEvent = context.events().beginOperation();
+        try {
+            return reads.open(key);
+        } finally {
+            context.events().ended(jfrEvent, "openReader");
+        }
+    }
+
+    @Override
+    public void require(byte[] key, VersionedValue found) {
+        reads.require(key, found);
     }
 
     @Override

@@ -134,6 +134,7 @@ public final class RetryLoop {
                     returned = true;
                     turn.beforeCommit(attempt, conflicts);
                     if (attempt.commit(options, releaseTurn)) {
+                        attempt.keepReaders();
                         return result;
                     }
                 } catch (Throwable e) { // other JVM languages throw checked exceptions here too

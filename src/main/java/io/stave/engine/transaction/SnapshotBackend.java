@@ -1,5 +1,6 @@
 package io.stave.engine.transaction;
 
+import io.stave.BlobReader;
 import io.stave.Isolation;
 import io.stave.Range;
 import io.stave.WriteOptions;
@@ -16,6 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the attempt of a handle, which reads from a snapshot. Its commit has the same kind of condition as a function's.
@@ -61,6 +63,11 @@ final class SnapshotBackend extends EngineBackend {
     @Override
     public VersionedValue reread(byte[] key, boolean withValue) {
         return snapshot.versioned(key, withValue);
+    }
+
+    @Override
+    public @Nullable BlobReader open(byte[] key) {
+        return snapshot.openReader(key);
     }
 
     @Override

@@ -44,10 +44,13 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
     /** The open cursors of a function. Those of a handle may be in use while another thread rolls it back. */
     private final Set<TransactionCursor<?>> cursors = new HashSet<>();
 
+    /** The blobs that a function has opened. Its result may hold them, and is lost if the attempt fails. */
+    private final List<BlobReader> blobReaders = new ArrayList<>();
+
     /** The size of {@link #reads}, as a batch counts its conditions. */
     private long readBytes;
 
-    /** Whether a key has changed between a read of its presence and one of its value. */
+    /** Whether a key has changed between a read that kept no value and a later one. */
     private boolean inconsistent;
 
     /** The size that a read or write would have given the attempt, if that was over the limit, or else 0. */
@@ -83,8 +86,40 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
 
     @Override
     public @Nullable BlobReader openReader(byte[] key) {
-        Entry entry = getEntry(key);
-        return entry == null ? null : ValueChannel.of(entry.value(), entry.version(), entry.expiry());
+        check(key);
+        VersionedValue known = writes.get(key) == null ? reads.get(ByteBuffer.wrap(key)) : current(key, true);
+        if (known != null && (!known.isPresent() || known.bytes() != null)) {
+            Entry entry = entry(key, known);
+            return entry == null ? null : ValueChannel.of(entry.value(), entry.version(), entry.expiry());
+        }
+        if (backend.memory() == Backend.Memory.NOTHING) {
+            return backend.open(key);
+        }
+        if (known == null) {
+            grow(RecordFormat.length(key.length, 0, false));
+        }
+        byte[] copy = key.clone();
+        BlobReader reader = backend.open(copy);
+        VersionedValue found = reader == null ? VersionedValue.ABSENT : opened(reader);
+        if (known == null) {
+            backend.require(copy, found);
+        }
+        remember(copy, known, found);
+        return reader;
+    }
+
+    /** A function keeps a value that is in memory anyway, so that a repeated read returns it again. */
+    private VersionedValue opened(BlobReader reader) {
+        byte[] value = null;
+        if (owner != null && reader.inBlob()) {
+            blobReaders.removeIf(earlier -> !earlier.isOpen());
+            blobReaders.add(reader);
+        } else if (owner != null) {
+            value = new byte[(int) reader.size()];
+            int unused = reader.read(ByteBuffer.wrap(value));
+            reader.position(0);
+        }
+        return new VersionedValue(value, reader.version(), ExpiryClock.millis(reader.expiry()), null);
     }
 
     @Override
@@ -294,10 +329,18 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
         return backend.awaitPending();
     }
 
-    /** Stops watching the ranges. */
+    /** Leaves the open readers to the caller, which is about to get the function's result. */
+    void keepReaders() {
+        blobReaders.clear();
+    }
+
+    /** Stops watching the ranges, and closes the readers that were not kept. */
     @Override
     public void close() {
         backend.close();
+        for (int i = 0; i < blobReaders.size(); i++) {
+            blobReaders.get(i).close();
+        }
     }
 
     // ---- for cursors
@@ -365,13 +408,18 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
         }
         byte[] copy = key.clone();
         VersionedValue value = known == null ? backend.read(copy, withValue) : backend.reread(copy, true);
+        remember(copy, known, value);
+        return value;
+    }
+
+    /** {@code known} is the result of the key's previous read, if any. The array is retained. */
+    private void remember(byte[] key, @Nullable VersionedValue known, VersionedValue value) {
         if (known == null) {
             readBytes += RecordFormat.length(key.length, 0, false);
         } else {
             inconsistent |= value.version() != known.version();
         }
-        reads.put(ByteBuffer.wrap(copy), backend.memory() == Backend.Memory.VALUES ? value : value.withoutBytes());
-        return value;
+        reads.put(ByteBuffer.wrap(key), backend.memory() == Backend.Memory.VALUES ? value : value.withoutBytes());
     }
 
     /** Every point read and write starts here, so this also checks that the transaction may be used. */

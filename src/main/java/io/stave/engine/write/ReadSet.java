@@ -1,9 +1,11 @@
 package io.stave.engine.write;
 
+import io.stave.BlobReader;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.read.ValueChannel;
 import io.stave.engine.read.VersionedValue;
 import io.stave.internal.Bounds;
 import java.util.ArrayList;
@@ -84,6 +86,26 @@ public final class ReadSet implements AutoCloseable {
     /** Reads a key that a condition or a watch already covers. */
     public VersionedValue peek(byte[] key, boolean withValue) {
         KeyBytes bytes = KeyBytes.of(key);
+        VersionedValue pending = readPending(bytes, withValue);
+        if (pending != null) {
+            return pending;
+        }
+        return withValue ? reads.points().versioned(bytes) : reads.points().version(bytes);
+    }
+
+    /** Like {@link #peek}, but a blob is left in its file. */
+    public @Nullable BlobReader open(byte[] key) {
+        KeyBytes bytes = KeyBytes.of(key);
+        VersionedValue pending = readPending(bytes, true);
+        if (pending == null) {
+            return reads.points().openReader(bytes);
+        }
+        byte[] value = pending.bytes();
+        return value == null ? null : ValueChannel.of(value, pending.version(), ExpiryClock.instant(pending.expiry()));
+    }
+
+    /** Returns null if the key has no pending write, or if that is published by now. */
+    private @Nullable VersionedValue readPending(KeyBytes bytes, boolean withValue) {
         PendingWrites.Found found = queue.pending().find(reads.fingerprint(bytes), bytes, withValue);
         if (found != null && found.isReadable()) {
             dependOn(found.sequence());
@@ -96,7 +118,7 @@ public final class ReadSet implements AutoCloseable {
         if (found != null) {
             queue.awaitPending();
         }
-        return withValue ? reads.points().versioned(bytes) : reads.points().version(bytes);
+        return null;
     }
 
     /** Records that the attempt has seen the pending write with this sequence. */
