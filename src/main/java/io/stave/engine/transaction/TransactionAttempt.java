@@ -200,7 +200,9 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
             }
         }
         keys.forEach(key -> writes.put(key, BufferedWrite.DELETE));
-        writes.hide(bounds);
+        if (!keys.isEmpty()) {
+            writes.hide(bounds);
+        }
         return keys.size();
     }
 

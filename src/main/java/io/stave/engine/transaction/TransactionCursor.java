@@ -121,13 +121,21 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
         /** Whether all keys of the store so far were deleted, or hidden by the transaction's own writes. */
         private boolean allHidden = true;
 
+        /** Whether such a write has hidden one. Otherwise the interval is not worth its memory. */
+        private boolean passedOwnWrite;
+
         Merge(ReadSet.Started started) {
             Bounds unhidden = own.unhidden(range.bounds());
             watch = started.watch();
             pending = started.pending();
             nextPending = pending.first(unhidden);
-            published = elements.published(
-                    range.store().published(unhidden), key -> pending.contains(key) || own.get(key) != null);
+            published = elements.published(range.store().published(unhidden), this::isHidden);
+        }
+
+        private boolean isHidden(byte[] publishedKey) {
+            boolean written = own.get(publishedKey) != null;
+            passedOwnWrite |= written;
+            return written || pending.contains(publishedKey);
         }
 
         /** Moves to the next key and returns its element, or null if it is absent or there is none. */
@@ -156,6 +164,7 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
 
             BufferedWrite written = own.get(reached);
             if (written != null) {
+                passedOwnWrite |= isPublished || isPending;
                 return written.value() == null ? null : elements.buffered(reached, range.attempt());
             }
             if (isPending && write != null) {
@@ -193,10 +202,10 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
         }
 
         private void endHidden(Bounds passed) {
-            if (allHidden) {
-                allHidden = false;
+            if (allHidden && passedOwnWrite) {
                 own.hide(passed);
             }
+            allHidden = false;
         }
 
         private @Nullable T peekPublished() {

@@ -115,9 +115,12 @@ final class WriteBuffer {
         hide(range);
     }
 
-    /** Records that all keys of the store in this interval have been written. The attempt has read or dropped it. */
+    /**
+     * Records that all keys of the store in this interval have been written. The attempt has read or dropped it. It
+     * must contain a write, so that there are never more intervals than writes.
+     */
     void hide(Bounds interval) {
-        if (!isEmpty() && !interval.isEmpty()) {
+        if (!interval.isEmpty()) {
             hidden = hidden == null ? new Intervals() : hidden;
             hidden.add(interval);
         }
