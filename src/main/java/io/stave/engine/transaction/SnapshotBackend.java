@@ -1,8 +1,10 @@
 package io.stave.engine.transaction;
 
 import io.stave.BlobReader;
+import io.stave.CorruptionException;
 import io.stave.Isolation;
 import io.stave.Range;
+import io.stave.StoreIOException;
 import io.stave.WriteOptions;
 import io.stave.engine.log.KeyChange;
 import io.stave.engine.query.range.MergedKeys;
@@ -101,11 +103,18 @@ final class SnapshotBackend extends EngineBackend {
         return true;
     }
 
-    /** Returns false if a range that is to be dropped has already been written. */
+    /** Returns false if a damaged key, or a range that is to be dropped, has already been written. */
     private boolean watchWrites(WriteBuffer writes) {
         long begun = snapshot.version();
         for (ByteBuffer key : writes.all().keySet()) {
-            reads().require(key.array(), snapshot.versioned(key.array(), false), begun);
+            try {
+                reads().require(key.array(), snapshot.versioned(key.array(), false), begun);
+            } catch (CorruptionException | StoreIOException e) {
+                // In this order: if the key is still unreplaced afterwards, the record found is the snapshot's.
+                if (!reads().requireSameRecord(key.array(), begun) || snapshot.wasReplaced(key.array())) {
+                    return false;
+                }
+            }
         }
         reads().ignoreClock();
         for (Bounds range : writes.dropped()) {

@@ -4,6 +4,8 @@ import io.stave.BlobReader;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.keydir.Fingerprint;
+import io.stave.engine.read.ObservedVersion;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.read.ValueChannel;
 import io.stave.engine.read.VersionedValue;
@@ -81,6 +83,24 @@ public final class ReadSet implements AutoCloseable {
         Write condition = Write.unchanged(bytes, reads.fingerprint(bytes), read);
         condition.lastDropAllowed = lastDropAllowed;
         conditions.add(condition);
+    }
+
+    /**
+     * Requires a key whose version cannot be read to keep the record that is published now, which is identified by its
+     * location. Returns false if there is none. The array is retained.
+     */
+    public boolean requireSameRecord(byte[] key, long lastDropAllowed) {
+        KeyBytes bytes = KeyBytes.of(key);
+        Fingerprint fingerprint = reads.fingerprint(bytes);
+        ObservedVersion record = reads.points().observe(fingerprint.high, fingerprint.low, bytes, true);
+        if (record == null) {
+            return false;
+        }
+        // A record at any other location is read again, and none has this version.
+        ObservedVersion placeholder =
+                new ObservedVersion(record.segment(), record.offset(), Long.MAX_VALUE, RecordFormat.NO_EXPIRY);
+        require(key, VersionedValue.of(null, placeholder), lastDropAllowed);
+        return true;
     }
 
     /** Reads a key that a condition or a watch already covers. */
