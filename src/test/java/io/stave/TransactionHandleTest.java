@@ -227,6 +227,43 @@ class TransactionHandleTest {
         commit.join();
     }
 
+    /** Starts a group of its own, with more writes than a commit sorts under the writers' lock. */
+    private CompletableFuture<BatchResult> startLongBatch(String space) {
+        TypedStave<Integer, String> other = store.space(space).typed(Codec.INTEGER, Codec.STRING);
+        Batch batch = new Batch();
+        IntStream.range(0, 5000).forEach(key -> batch.put(other, key, "x".repeat(50)));
+        return store.applyAsync(batch, SYNC);
+    }
+
+    /** The commit is admitted while the second batch is pending, so it has waited only for the first. */
+    @ParameterizedTest
+    @EnumSource
+    void commitOfSeveralRangesWaitsOnlyOnceForManyPendingWrites(Isolation isolation) throws Exception {
+        WriteQueue queue = ((Engine) store).transactions().queue();
+        store.dropRange(new byte[] {1}, new byte[] {2}); // the first drop changes the format, which waits too
+        TransactionHandle tx = store.begin(isolation);
+        for (byte from = 10; from < 40; from += 10) {
+            assertNull(tx.prefix(new byte[] {from}).first());
+            tx.dropRange(new byte[] {from}, new byte[] {from, 1});
+        }
+        Gate first = directory.hold(FileOp.FORCE, GateDirectory::segment);
+        List<CompletableFuture<BatchResult>> batches = new CopyOnWriteArrayList<>(List.of(startLongBatch("x")));
+        first.awaitArrivals(1);
+        Gate second = directory.hold(FileOp.FORCE, GateDirectory::segment);
+        Background<Long> commit = Background.<Long>run(tx::commit).awaitWaiting();
+        try {
+            batches.add(startLongBatch("y"));
+            long last = queue.lastSequence();
+            directory.open(first);
+            Background.await(() -> queue.lastSequence() >= last + 3);
+        } finally {
+            directory.open(first);
+            directory.open(second);
+        }
+        assertTrue(commit.join() > 0);
+        batches.forEach(batch -> assertTrue(batch.join().applied()));
+    }
+
     @ParameterizedTest
     @EnumSource
     void transactionWithoutWritesNeverConflicts(Isolation isolation) {

@@ -95,8 +95,9 @@ final class SnapshotBackend extends EngineBackend {
     private boolean watchRanges() {
         List<Bounds> parts = Footprint.union(Set.of(), reads().parts(false));
         reads().restartRanges(snapshot.time().toEpochMilli());
+        PendingKeys pending = reads().watchWhole(parts);
         for (Bounds part : parts) {
-            if (hasLaterWrite(reads().watchWhole(part), part) || hasChanged(part)) {
+            if (hasLaterWrite(pending, part) || hasChanged(part)) {
                 return false;
             }
         }
@@ -117,8 +118,10 @@ final class SnapshotBackend extends EngineBackend {
             }
         }
         reads().ignoreClock();
-        for (Bounds range : writes.dropped()) {
-            if (hasLaterWrite(reads().watchWhole(range), range) || hasLaterRecord(range, begun)) {
+        List<Bounds> dropped = writes.dropped();
+        PendingKeys pending = reads().watchWhole(dropped);
+        for (Bounds range : dropped) {
+            if (hasLaterWrite(pending, range) || hasLaterRecord(range, begun)) {
                 return false;
             }
         }

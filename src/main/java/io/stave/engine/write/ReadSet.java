@@ -155,7 +155,7 @@ public final class ReadSet implements AutoCloseable {
     /** Starts to watch a range. Must be called before its cursor reads anything. */
     public Started watch(Bounds bounds) {
         RangeWatch watch = track(bounds, true).watch();
-        return new Started(watch, register(watch));
+        return new Started(watch, register(List.of(watch)));
     }
 
     /**
@@ -190,21 +190,34 @@ public final class ReadSet implements AutoCloseable {
         firstExpiry = Long.MAX_VALUE;
     }
 
-    /** Requires that no key of a range is written from now on. Returns the writes that are pending. */
-    public PendingKeys watchWhole(Bounds bounds) {
-        RangeWatch watch = new RangeWatch(bounds, this);
-        watch.reachedEnd();
-        watches.add(watch);
-        return register(watch);
+    /**
+     * Requires that no key of some ranges is written from now on. Returns the writes that are pending once all are
+     * watched, or waits for them, but only once: under a steady load each wait takes an fsync.
+     */
+    public PendingKeys watchWhole(List<Bounds> ranges) {
+        List<RangeWatch> added = new ArrayList<>(ranges.size());
+        for (Bounds bounds : ranges) {
+            RangeWatch watch = new RangeWatch(bounds, this);
+            watch.reachedEnd();
+            added.add(watch);
+        }
+        watches.addAll(added);
+        return register(added);
     }
 
-    private PendingKeys register(RangeWatch watch) {
-        watching = true;
-        PendingKeys pending = queue.pending().watch(watch);
-        if (pending == null) {
+    private PendingKeys register(List<RangeWatch> added) {
+        PendingKeys pending = PendingKeys.NONE;
+        boolean mustWait = false;
+        for (RangeWatch watch : added) {
+            watching = true;
+            PendingKeys now = queue.pending().watch(watch);
+            mustWait |= now == null;
+            pending = now == null ? pending : now;
+        }
+        if (mustWait) {
             queue.awaitPending();
         }
-        return pending == null ? PendingKeys.NONE : pending;
+        return mustWait ? PendingKeys.NONE : pending;
     }
 
     /** Records that a cursor has just moved, and so may have skipped keys that have expired by now. */
