@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Fills the range index in one background pass where scans keep missing it: in each key space, between the lowest and
  * the highest key at which they have started. A pass seeks once for thousands of keys, and a scan's own fill for each
- * hundred.
+ * hundred. What looks like a key space may be the first part of a composite key, of which there are thousands. So the
+ * spaces with the fewest misses share one pass.
  *
  * <p>A pass displaces no leaves, and may take a multiple of the time that the misses have. So a few scans cost little.
  * That multiple halves with each pass, since a range that has to be filled again and again gains nothing. Thread-safe.
@@ -54,6 +55,18 @@ public final class BulkFill {
         Demand(byte[] space) {
             this.space = space;
         }
+
+        /** Adds misses that have started between two keys, and have taken this long together. */
+        void add(int count, byte[] low, byte[] high, long nanos) {
+            lowest = misses == 0 || Bounds.compare(low, lowest) < 0 ? low : lowest;
+            highest = misses == 0 || Bounds.compare(high, highest) > 0 ? high : highest;
+            misses = Math.min(MIN_MISSES, misses + count);
+            creditNanos.addAndGet(nanos * multiple);
+        }
+
+        boolean isDue() {
+            return misses == MIN_MISSES && creditNanos.get() > 0;
+        }
     }
 
     private final RangeIndex index;
@@ -62,6 +75,10 @@ public final class BulkFill {
 
     @GuardedBy("lock")
     private final List<Demand> demands = new ArrayList<>();
+
+    /** The misses of the spaces that have lost their place in that list. */
+    @GuardedBy("lock")
+    private final Demand others = new Demand(new byte[0]);
 
     private final Mutex passing = new Mutex(LockRank.JOB_STEP);
     private final AtomicBoolean running = new AtomicBoolean();
@@ -85,12 +102,8 @@ public final class BulkFill {
         Demand due;
         try {
             Demand demand = demandOf(scan.from());
-            boolean first = demand.misses == 0;
-            demand.lowest = first || Bounds.compare(start, demand.lowest) < 0 ? start : demand.lowest;
-            demand.highest = first || Bounds.compare(start, demand.highest) > 0 ? start : demand.highest;
-            demand.misses = Math.min(MIN_MISSES, demand.misses + 1);
-            long credit = demand.creditNanos.addAndGet(nanos * demand.multiple);
-            due = demand.misses == MIN_MISSES && credit > 0 ? demand : null;
+            demand.add(1, start, start, nanos);
+            due = demand.isDue() ? demand : others.isDue() ? others : null;
         } finally {
             lock.unlock();
         }
@@ -111,8 +124,12 @@ public final class BulkFill {
             }
             fewest = fewest == null || demand.misses < fewest.misses ? demand : fewest;
         }
-        if (demands.size() == MAX_SPACES) {
+        if (fewest != null && demands.size() == MAX_SPACES) {
             demands.remove(fewest);
+            if (fewest.misses > 0) {
+                long nanos = Math.max(0, fewest.creditNanos.get()) / Math.max(1, fewest.multiple);
+                others.add(fewest.misses, fewest.lowest, fewest.highest, nanos);
+            }
         }
         demands.add(new Demand(Arrays.copyOf(key, length)));
         return demands.get(demands.size() - 1);

@@ -89,6 +89,31 @@ class BulkFillTest {
         }
     }
 
+    /** What precedes a key's first zero byte may be a key space, but here it is one of thousands of customers. */
+    @Test
+    void tableWithAZeroByteInsideItsKeysIsIndexed() throws IOException {
+        try (Stave store = open(64 << 20)) {
+            Batch batch = new Batch();
+            for (int order = 0; order < KEYS; order++) {
+                batch.put(Codec.STRING.encode("customer" + order / 10 + "\0" + order % 10), new byte[0]);
+            }
+            store.apply(batch);
+            Runnable page = () -> {
+                byte[] customer = Codec.STRING.encode("customer" + random.nextInt(KEYS / 10) + "\0");
+                assertEquals(10, store.prefix(customer).first(10).size());
+            };
+            for (int i = 1; i < BulkFill.MIN_MISSES; i++) {
+                page.run();
+            }
+            long ownFills = store.stats().rangeIndex().bytes();
+
+            for (int i = 0; i < BulkFill.MIN_MISSES; i++) {
+                page.run();
+            }
+            Background.await(() -> store.stats().rangeIndex().bytes() > 5 * ownFills);
+        }
+    }
+
     @Test
     void passStopsBelowTheLimit() throws IOException {
         long limit = 1 << 20;
