@@ -7,6 +7,7 @@ import io.stave.StaveReader;
 import io.stave.ValueReader;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.lock.StackGuard;
 import io.stave.engine.query.range.LiveKeys;
 import io.stave.engine.query.range.RangeSource;
 import io.stave.engine.query.range.SortedViews;
@@ -94,6 +95,7 @@ abstract class AbstractStoreReader implements StaveReader, NonBlockingReads.Sour
 
     /** Returns a copy, since the caller's list may not support random access. */
     private static List<byte[]> validated(List<byte[]> wanted) {
+        StackGuard.ensureRoom();
         List<byte[]> all = new ArrayList<>(wanted);
         all.forEach(KeyBytes::of);
         return all;

@@ -35,6 +35,7 @@ import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
+import io.stave.engine.lock.StackGuard;
 import io.stave.engine.read.PointReads;
 import io.stave.engine.spi.SelectiveCheckpoints;
 import io.stave.engine.transaction.RetryLoop;
@@ -111,6 +112,7 @@ public final class Engine extends AbstractStoreReader
     }
 
     public static Stave open(StoreDirectory directory, Options options, EngineSettings settings) {
+        EagerInitialization.run();
         try {
             return new Engine(StoreOpener.open(directory, options, settings), options);
         } catch (IOException e) {
@@ -123,6 +125,7 @@ public final class Engine extends AbstractStoreReader
 
     /** Implements {@link Stave#restore(Path, Path)}. */
     public static CheckpointReport restore(Path checkpoint, Path directory) {
+        StackGuard.ensureRoom();
         return Restore.run(checkpoint, directory);
     }
 
@@ -214,22 +217,26 @@ public final class Engine extends AbstractStoreReader
 
     @Override
     public BlobWriter openWriter(byte[] key, WriteOptions writeOptions) {
+        StackGuard.ensureRoom();
         return components.writes.blobs.openWriter(KeyBytes.of(key), writeOptions);
     }
 
     @Override
     public BlobUpload beginUpload(byte[] key) {
+        StackGuard.ensureRoom();
         return components.writes.blobs.beginUpload(KeyBytes.of(key));
     }
 
     @Override
     public BlobUpload resumeUpload(long id) {
+        StackGuard.ensureRoom();
         components.storage.load.await();
         return components.writes.blobs.resumeUpload(id);
     }
 
     @Override
     public List<PendingUpload> uploads() {
+        StackGuard.ensureRoom();
         components.storage.load.await();
         return components.writes.blobs.uploads();
     }
@@ -343,6 +350,7 @@ public final class Engine extends AbstractStoreReader
 
     @Override
     public Changes changes(byte[] prefix) {
+        StackGuard.ensureRoom();
         return StoreChanges.of(components.changes, prefix);
     }
 
@@ -358,23 +366,27 @@ public final class Engine extends AbstractStoreReader
 
     @Override
     public MergePlan planMerge() {
+        StackGuard.ensureRoom();
         ensureOpen();
         return components.errorHandler.reporting(() -> components.maintenance.merger.plan(null));
     }
 
     @Override
     public MergePlan planMerge(Collection<Long> segmentIds) {
+        StackGuard.ensureRoom();
         ensureOpen();
         return components.errorHandler.reporting(() -> components.maintenance.merger.plan(segmentIds));
     }
 
     @Override
     public MergeReport merge() {
+        StackGuard.ensureRoom();
         return components.errorHandler.reporting(() -> components.maintenance.merger.merge(null));
     }
 
     @Override
     public MergeReport merge(Collection<Long> segmentIds) {
+        StackGuard.ensureRoom();
         return components.errorHandler.reporting(() -> components.maintenance.merger.merge(segmentIds));
     }
 
@@ -415,6 +427,7 @@ public final class Engine extends AbstractStoreReader
     }
 
     private <T> T withCheckpoints(Path path, BiFunction<Checkpoints, Checkpoints.Destination, T> call) {
+        StackGuard.ensureRoom();
         ensureOpen();
         Checkpoints.Destination destination = Checkpoints.Destination.of(Objects.requireNonNull(path, "directory"));
         return components.errorHandler.reporting(() -> call.apply(components.maintenance.checkpoints, destination));
@@ -422,28 +435,33 @@ public final class Engine extends AbstractStoreReader
 
     @Override
     public Stats stats() {
+        StackGuard.ensureRoom();
         ensureOpen();
         return components.stats();
     }
 
     @Override
     public Stats peekStats() {
+        StackGuard.ensureRoom();
         ensureOpen();
         return components.peekStats();
     }
 
     @Override
     public StoreHealth health() {
+        StackGuard.ensureRoom();
         return components.health();
     }
 
     @Override
     public RecoveryReport recoveryReport() {
+        StackGuard.ensureRoom();
         return components.storage.load.awaitReport();
     }
 
     @Override
     public void close() {
+        StackGuard.ensureRoom();
         try {
             closeSortedView();
             closer.close();
@@ -474,6 +492,7 @@ public final class Engine extends AbstractStoreReader
                                     write(operation, put(key, value, expiry, when, version, writeOptions)))
                     : write(operation, put(key, value, condition, expectedVersion, writeOptions));
         }
+        StackGuard.ensureRoom();
         BlobCommit.Condition blobCondition = new BlobCommit.Condition(condition, expectedVersion);
         Object jfrEvent = components.events.beginOperation();
         try {

@@ -14,6 +14,7 @@ import io.stave.engine.common.EngineSettings;
 import io.stave.engine.io.FileErrors;
 import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.lock.StackGuard;
 import io.stave.engine.merge.MergePicker;
 import io.stave.engine.query.range.LiveKeys;
 import io.stave.engine.query.range.SortedViews;
@@ -74,6 +75,7 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
     }
 
     public static ReadOnlyStave open(StoreDirectory directory, Options options, EngineSettings settings) {
+        EagerInitialization.run();
         Path path = directory.path();
         try {
             return new ReadOnlyEngine(SecondaryStore.open(directory, options, settings), directory, settings);
@@ -91,6 +93,7 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
 
     @Override
     public boolean refresh() {
+        StackGuard.ensureRoom();
         try {
             return store.refresh();
         } catch (IOException e) {
@@ -102,6 +105,7 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
 
     @Override
     public void walk(StoredRecord.Visitor visitor) {
+        StackGuard.ensureRoom();
         Objects.requireNonNull(visitor, "visitor");
         try {
             store.walk(visitor);
@@ -117,6 +121,7 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
 
     @Override
     public MergePlan planMerge() {
+        StackGuard.ensureRoom();
         try {
             return MergePicker.manual(store.segmentsWithExpired());
         } catch (IOException e) {
@@ -126,6 +131,7 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
 
     @Override
     public Changes changes(byte[] prefix) {
+        StackGuard.ensureRoom();
         return StoreChanges.of(store.changes, prefix);
     }
 
@@ -136,21 +142,25 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
 
     @Override
     public Stats stats() {
+        StackGuard.ensureRoom();
         return store.stats();
     }
 
     @Override
     public Stats peekStats() {
+        StackGuard.ensureRoom();
         return store.peekStats();
     }
 
     @Override
     public RecoveryReport recoveryReport() {
+        StackGuard.ensureRoom();
         return store.report();
     }
 
     @Override
     public void close() {
+        StackGuard.ensureRoom();
         try {
             closeSortedView();
             store.close();

@@ -59,7 +59,7 @@ class StackOverflowTest {
         Stave store =
                 Stave.open(path, Options.defaults().durability(Durability.OS).segmentLength(64 << 10));
         store.put(new byte[] {3}, KEY);
-        call.accept(store); // a class whose initializer overflows can never be used
+        call.accept(store); // FirstCallsTest covers the first
         for (int round = 0; round < 3; round++) {
             Background.start(() -> onStack(STACK_BYTES, () -> descend(() -> call.accept(store))))
                     .join();

@@ -14,6 +14,7 @@ import io.stave.engine.format.blob.UploadJournal.Chunk;
 import io.stave.engine.format.blob.UploadJournal.State;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.StackGuard;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collections;
@@ -80,6 +81,7 @@ final class ResumableUpload implements BlobUpload, Blobs.OpenBlob {
 
     @Override
     public SortedSet<Integer> chunks() {
+        StackGuard.ensureRoom();
         mutex.lock();
         try {
             ensureActive();
@@ -91,6 +93,7 @@ final class ResumableUpload implements BlobUpload, Blobs.OpenBlob {
 
     @Override
     public void write(int index, ByteBuffer chunk) {
+        StackGuard.ensureRoom();
         mutex.lock();
         try {
             ensureActive();
@@ -129,11 +132,13 @@ final class ResumableUpload implements BlobUpload, Blobs.OpenBlob {
 
     @Override
     public long commit(WriteOptions writeOptions) {
+        StackGuard.ensureRoom();
         return commit(Condition.NONE, writeOptions);
     }
 
     @Override
     public long commitIf(long expectedVersion, WriteOptions writeOptions) {
+        StackGuard.ensureRoom();
         return commit(Condition.version(expectedVersion), writeOptions);
     }
 
@@ -182,6 +187,7 @@ final class ResumableUpload implements BlobUpload, Blobs.OpenBlob {
 
     @Override
     public void abort() {
+        StackGuard.ensureRoomToRead(); // as in close
         mutex.lock();
         try {
             if (uncertain) {
@@ -199,6 +205,7 @@ final class ResumableUpload implements BlobUpload, Blobs.OpenBlob {
 
     @Override
     public void close() {
+        StackGuard.ensureRoomToRead(); // less than the open has checked, so that a finally block passes
         mutex.lock();
         try {
             if (!ended) {

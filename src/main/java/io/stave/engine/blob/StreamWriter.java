@@ -8,6 +8,7 @@ import io.stave.engine.format.blob.BlobOutput;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.StackGuard;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -66,6 +67,7 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
 
     @Override
     public BlobWriter expect(long newLength) {
+        StackGuard.ensureRoom();
         mutex.lock();
         try {
             ensureActive();
@@ -87,6 +89,7 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
 
     @Override
     public int write(ByteBuffer source) {
+        StackGuard.ensureRoom();
         mutex.lock();
         try {
             ensureActive();
@@ -183,11 +186,13 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
 
     @Override
     public long commit() {
+        StackGuard.ensureRoom();
         return commit(Condition.NONE);
     }
 
     @Override
     public long commitIf(long expectedVersion) {
+        StackGuard.ensureRoom();
         return commit(Condition.version(expectedVersion));
     }
 
@@ -230,6 +235,7 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
 
     @Override
     public void abort() {
+        StackGuard.ensureRoomToRead(); // less than the open has checked, so that a finally block passes
         mutex.lock();
         try {
             BlobOutput started = output;

@@ -16,6 +16,7 @@ import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.FileErrors;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.lock.StackGuard;
 import io.stave.engine.read.ObservedVersion;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.read.SegmentReplacedException;
@@ -95,6 +96,7 @@ final class ChangeCursor implements Changes.Cursor {
 
     @Override
     public @Nullable Change next(Duration wait) {
+        StackGuard.ensureRoom();
         Change change = find();
         return change != null || wait.isZero() || wait.isNegative() ? change : source.await(this::find, nanos(wait));
     }
@@ -114,6 +116,7 @@ final class ChangeCursor implements Changes.Cursor {
 
     @Override
     public String token() {
+        StackGuard.ensureRoom();
         return new ResumeToken(store.id(), epoch, witness, position, version, baseline).encode();
     }
 

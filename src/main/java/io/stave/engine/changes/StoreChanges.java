@@ -8,6 +8,7 @@ import io.stave.engine.format.manifest.History;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.lock.Interrupts;
+import io.stave.engine.lock.StackGuard;
 import io.stave.engine.read.BlobFiles;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.spi.WriterHistory;
@@ -79,12 +80,14 @@ public final class StoreChanges implements Changes, WriterHistory {
 
     @Override
     public long since() {
+        StackGuard.ensureRoom();
         store.reads.ensureOpen();
         return completeFrom();
     }
 
     @Override
     public Cursor after(long version) {
+        StackGuard.ensureRoom();
         if (version < 0) {
             throw new IllegalArgumentException("version must not be negative: " + version);
         }
@@ -113,6 +116,7 @@ public final class StoreChanges implements Changes, WriterHistory {
 
     @Override
     public Cursor resume(String token) {
+        StackGuard.ensureRoom();
         ResumeToken start = ResumeToken.decode(Objects.requireNonNull(token, "token"));
         store.reads.ensureOpen();
         if (!start.store().equals(store.id)) {

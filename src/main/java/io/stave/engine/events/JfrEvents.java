@@ -4,6 +4,7 @@ import io.stave.CorruptionException;
 import io.stave.DiskRoom;
 import io.stave.MergeReport;
 import io.stave.RecoveryReport;
+import io.stave.engine.lock.StackGuard;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,7 +88,11 @@ public final class JfrEvents {
     }
 
     public static @Nullable Object beginOperation() {
-        return recording() ? Recorder.beginOperation() : null;
+        if (!recording()) {
+            return null;
+        }
+        StackGuard.ensureRoom(); // this begins a call, and the first event initializes classes
+        return Recorder.beginOperation();
     }
 
     public static void endOperation(@Nullable Object jfrEvent, String store, String operation) {

@@ -17,13 +17,17 @@ import org.jspecify.annotations.Nullable;
  * Instead, this calls a method that declares {@value #BYTES} bytes of local variables and uses none. The JVM checks for
  * that room on entry, even in compiled code, which it may have to deoptimize. That takes a few nanoseconds. Java source
  * would need thousands of names for such a method, so its class file is assembled here.
+ *
+ * <p>An overflow in a class initializer is permanent too. So a call checks before it uses a class for the first time,
+ * unless {@code EagerInitialization} lists that class.
  */
 public final class StackGuard {
 
     /**
-     * Enough for a commit that has to load classes, and little enough for the smallest stack that a thread can have.
+     * Enough for a commit that has to load classes, which takes about 20 KiB and more with an application's own class
+     * loader, and little enough for the smallest stack that a thread can have.
      */
-    static final int BYTES = 24 << 10;
+    static final int BYTES = 28 << 10;
 
     /** Enough to leave the reader epoch after an overflow. Compiled code does not check for a page or less. */
     private static final int READ_BYTES = 8 << 10;
@@ -41,7 +45,7 @@ public final class StackGuard {
         call(probe);
     }
 
-    /** The same for a read that takes no lock. It passes anywhere in a call that {@link #ensureRoom} has admitted. */
+    /** The same for a lookup that takes no lock. It passes anywhere in a call that {@link #ensureRoom} has admitted. */
     public static void ensureRoomToRead() {
         call(readProbe);
     }

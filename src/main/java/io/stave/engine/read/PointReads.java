@@ -82,7 +82,7 @@ public final class PointReads {
 
     private byte @Nullable [] get(KeyBytes key, Scratch scratch, @Nullable Extent ahead) {
         BlobFile blob;
-        int slot = epoch.enter();
+        int slot = epoch.enterCall();
         try {
             byte[] value = recordValue(key, scratch, ahead);
             if (value == null || !isBlob(scratch.location)) {
@@ -113,7 +113,7 @@ public final class PointReads {
     private record Found<T>(T content, @Nullable BlobFile blob) {}
 
     private @Nullable Found<byte[]> find(KeyBytes key, Scratch scratch) {
-        int slot = epoch.enter();
+        int slot = epoch.enterCall();
         try {
             byte[] value = recordValue(key, scratch, null);
             return value == null ? null : new Found<>(value, isBlob(scratch.location) ? blobs.open(value) : null);
@@ -205,7 +205,7 @@ public final class PointReads {
     /** Like {@link #versioned}, without the value, which is not read if it is long. */
     public VersionedValue version(KeyBytes key) {
         Scratch scratch = scratchFor(key);
-        int slot = epoch.enter();
+        int slot = epoch.enterCall();
         try {
             for (Segment segment = locate(scratch, key); segment != null; segment = locate(scratch, key)) {
                 ObservedVersion record = peek(scratch, segment, key);
@@ -241,7 +241,7 @@ public final class PointReads {
     }
 
     private @Nullable Found<RecordReader.Loan> borrow(KeyBytes key, Scratch scratch) {
-        int slot = epoch.enter();
+        int slot = epoch.enterCall();
         try {
             for (Segment segment = locate(scratch, key); segment != null; segment = locate(scratch, key)) {
                 Location at = scratch.location;
@@ -279,7 +279,7 @@ public final class PointReads {
     /** {@code known} describes a record of the key, which need not be read if it is still the latest. */
     public boolean contains(KeyBytes key, @Nullable ObservedVersion known) {
         Scratch scratch = scratchFor(key);
-        int slot = epoch.enter();
+        int slot = epoch.enterCall();
         try {
             for (Segment segment = locate(scratch, key); segment != null; segment = locate(scratch, key)) {
                 Location at = scratch.location;

@@ -7,6 +7,7 @@ import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.format.blob.BlobFile;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.io.ReadableFile;
+import io.stave.engine.lock.StackGuard;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -278,6 +279,7 @@ public final class ValueChannel implements BlobReader {
         }
 
         private void load(int wanted) throws IOException {
+            StackGuard.ensureRoom();
             index = NONE;
             if (chunk.capacity() == 0) {
                 chunk = ByteBuffer.allocate(reference.chunkLength(0));
@@ -294,6 +296,7 @@ public final class ValueChannel implements BlobReader {
 
         @Override
         public long transferTo(long position, long count, WritableByteChannel target) throws IOException {
+            StackGuard.ensureRoom();
             return blob.transferTo(position, count, target);
         }
 

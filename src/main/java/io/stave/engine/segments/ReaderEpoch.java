@@ -64,6 +64,19 @@ public final class ReaderEpoch {
     /** Starts a read. The result must be passed to {@link #exit}. */
     public int enter() {
         StackGuard.ensureRoomToRead(); // a reader that could not leave would keep everything from being freed
+        return register();
+    }
+
+    /**
+     * Like {@link #enter}, for the application's reads of values. They need the room of a whole call, because the first
+     * cold, compressed or damaged record initializes classes. Not for a leader, or a holder of a shared lock.
+     */
+    public int enterCall() {
+        StackGuard.ensureRoom();
+        return register();
+    }
+
+    private int register() {
         assert track(1);
         int stripe = (int) Thread.currentThread().getId() & (stripes - 1);
         for (; ; ) {

@@ -33,6 +33,7 @@ public final class OpenTransaction {
 
     /** Implements {@link Stave#begin(Isolation)}. */
     public static OpenTransaction begin(Stave store, Isolation isolation) {
+        StackGuard.ensureRoom();
         if (!(store instanceof TransactionContext.Source engine)) {
             throw new UnsupportedOperationException("this implementation of Stave cannot begin a transaction: it must"
                     + " delegate begin, space and typed to the store that Stave.open returned");

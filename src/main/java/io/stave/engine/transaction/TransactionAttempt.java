@@ -10,6 +10,7 @@ import io.stave.WriteOptions;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.lock.StackGuard;
 import io.stave.engine.read.ValueChannel;
 import io.stave.engine.read.VersionedValue;
 import io.stave.engine.write.ReadSet;
@@ -185,6 +186,7 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
 
     /** Buffers a delete of each key in a range, or of none if they would not fit. Returns their number. */
     public long deleteRange(byte @Nullable [] from, byte @Nullable [] to) {
+        StackGuard.ensureRoom();
         Bounds bounds = Bounds.between(from, to);
         List<byte[]> keys = new ArrayList<>();
         long bytes = readBytes + writes.bytes();
@@ -208,6 +210,7 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
 
     /** Buffers a drop, which reads nothing. */
     public void dropRange(byte @Nullable [] from, byte @Nullable [] to) {
+        StackGuard.ensureRoom();
         ensureUsable();
         Bounds range = Bounds.toDrop(from, to);
         if (!range.isEmpty()) {

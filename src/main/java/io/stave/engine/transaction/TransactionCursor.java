@@ -1,6 +1,7 @@
 package io.stave.engine.transaction;
 
 import io.stave.Range;
+import io.stave.engine.lock.StackGuard;
 import io.stave.engine.log.KeyChange;
 import io.stave.engine.spi.ExpiryCursor;
 import io.stave.engine.transaction.TransactionRange.Elements;
@@ -45,6 +46,7 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
         ensureUsable();
         Merge layers = merge == null ? NoInline.get(this::start) : merge;
         while (found == null && !layers.exhausted) {
+            StackGuard.ensureRoomToRead(); // an overflow in mid-step would lose a key
             found = layers.step();
         }
         return found != null;
@@ -62,6 +64,7 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
     }
 
     private Merge start() {
+        StackGuard.ensureRoom();
         Merge started = new Merge(range.store().startCursor(range.bounds()));
         range.attempt().opened(this);
         merge = started;

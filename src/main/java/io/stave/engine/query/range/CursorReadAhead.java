@@ -1,6 +1,7 @@
 package io.stave.engine.query.range;
 
 import io.stave.Entry;
+import io.stave.engine.lock.StackGuard;
 import io.stave.engine.read.Extent;
 import io.stave.engine.read.ReadAhead;
 import io.stave.engine.read.ReadPath;
@@ -64,6 +65,7 @@ final class CursorReadAhead {
     }
 
     private void readAhead(CandidateKeys keys) {
+        StackGuard.ensureRoom();
         if (reads.isWorthwhile()) {
             window = reads.fetch(keys.peek((int) Math.min(windowSize(), ReadAhead.MAX_KEYS)));
             next = 0;

@@ -1,6 +1,7 @@
 package io.stave.engine.query.range;
 
 import io.stave.engine.keydir.Location;
+import io.stave.engine.lock.StackGuard;
 import io.stave.engine.query.rangeindex.Leaf;
 import io.stave.engine.query.rangeindex.LeafLocations;
 import io.stave.engine.query.rangeindex.RangeIndex;
@@ -72,6 +73,9 @@ public final class IndexedKeys extends CandidateKeys implements ReadAhead.KnownL
             Bounds remaining = rest;
             if (remaining == null) {
                 return false;
+            }
+            if (leaf != null) {
+                StackGuard.ensureRoom(); // a later call of the cursor may have less than its first
             }
             if (!enterLeaf(remaining)) {
                 long start = index.pacer().now();

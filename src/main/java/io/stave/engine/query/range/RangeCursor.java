@@ -130,6 +130,11 @@ public final class RangeCursor<T> implements Range.Cursor<T>, ExpiryCursor {
                     keys = null; // it may have failed in mid-step
                 }
                 throw new StoreIOException("range scan failed: " + FileErrors.describe(e), e);
+            } catch (StackOverflowError e) {
+                if (!pending) {
+                    keys = null; // as above
+                }
+                throw e;
             }
         }
     }

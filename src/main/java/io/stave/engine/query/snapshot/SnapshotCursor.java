@@ -10,6 +10,7 @@ import io.stave.ValueTooLargeException;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.lock.StackGuard;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.lang.ref.Reference;
@@ -160,6 +161,7 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
 
     /** Finds the next result, or returns false at the end. */
     private boolean advance() {
+        StackGuard.ensureRoom();
         damaged = false;
         try {
             while (index < extents.size()) {

@@ -163,6 +163,7 @@ public final class SnapshotHandle implements Snapshot {
     /** Cold records are first fetched into the page cache in parallel, which helps unless their keys have changed. */
     @Override
     public List<byte @Nullable []> getAll(List<byte[]> keys) {
+        StackGuard.ensureRoom();
         List<byte[]> all = List.copyOf(keys);
         List<byte @Nullable []> values = new ArrayList<>(all.size());
         snapshot.ensureOpen();
@@ -200,12 +201,14 @@ public final class SnapshotHandle implements Snapshot {
 
     /** Opens a cursor that converts each record with {@code shape}. */
     <T> Cursor<T> cursor(boolean hintIsEnough, Function<KeyEntry, T> shape, byte[] prefix, Position from) {
+        StackGuard.ensureRoom();
         snapshot.ensureOpen();
         return new SnapshotCursor<>(this, snapshots, hintIsEnough, shape, prefix, from);
     }
 
     @Override
     public long pinnedBytes() {
+        StackGuard.ensureRoom();
         snapshot.ensureOpen();
         return snapshots.pinnedBytes(snapshot);
     }

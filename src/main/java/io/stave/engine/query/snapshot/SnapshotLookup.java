@@ -9,6 +9,7 @@ import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.io.FileErrors;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.lock.StackGuard;
 import io.stave.engine.query.range.RangeCursor;
 import io.stave.engine.read.ObservedVersion;
 import io.stave.engine.read.RecordHeads;
@@ -38,6 +39,7 @@ final class SnapshotLookup {
     }
 
     SnapshotLookup(SnapshotHandle handle, Snapshots snapshots, VisibilityCheck visibility, byte[] key) {
+        StackGuard.ensureRoom();
         this.handle = handle;
         this.snapshot = handle.snapshot();
         this.snapshots = snapshots;

@@ -1,0 +1,57 @@
+package io.stave.engine;
+
+import io.stave.engine.lock.StackGuard;
+import java.util.List;
+
+/**
+ * Initializes, at the first open, the classes that a call can reach before it has checked the stack.
+ *
+ * <p>A class whose initializer has overflowed the stack can never be used again, by any thread. Most classes are first
+ * used after {@link StackGuard#ensureRoom}, which leaves enough room for that. These are not, so they must not be left
+ * to a call. {@code FirstCallsTest} names any that is missing. Each one delays the first open.
+ */
+final class EagerInitialization {
+
+    /** By name, because not all are public. */
+    private static final List<String> CLASSES = List.of(
+            "io.stave.engine.lock.StackGuard",
+            "java.nio.BufferMismatch",
+            "java.util.HashMap$TreeNode",
+            "io.stave.internal.NoInline",
+            "io.stave.internal.Bounds",
+            "io.stave.BulkWrite",
+            "io.stave.CheckpointOptions",
+            "io.stave.Codec",
+            "io.stave.Isolation",
+            "io.stave.RangeDelete",
+            "io.stave.Snapshot$Position",
+            "io.stave.TransactionTable",
+            "io.stave.TypedRange",
+            "io.stave.WriteOptions",
+            "io.stave.engine.events.JfrEvents",
+            "io.stave.engine.query.range.CursorReadAhead",
+            "io.stave.engine.read.VersionedValue",
+            "io.stave.engine.transaction.Backend$Memory",
+            "io.stave.engine.transaction.BufferedWrite",
+            "io.stave.engine.transaction.RetryLoop",
+            "io.stave.engine.write.Write$Condition",
+            "io.stave.engine.write.WriteRequest$State");
+
+    private static volatile boolean done;
+
+    private EagerInitialization() {}
+
+    static void run() {
+        if (done) {
+            return;
+        }
+        for (String name : CLASSES) {
+            try {
+                Class.forName(name);
+            } catch (ClassNotFoundException e) {
+                // This JDK has no such class, or a tool that shrinks the application has removed it.
+            }
+        }
+        done = true;
+    }
+}
