@@ -183,17 +183,23 @@ public final class ReadPath {
             if (!view().segments.isUnreplaced(segment)) {
                 return -1;
             }
-            // The unwritten rest of an active segment is never cached, and must not count as cold.
-            long written = Math.min(target.remaining(), segment.length() - position);
-            Mapping mapping = segment.mapping();
-            if (written > 0 && cold.isCold(mapping, (int) position, (int) written)) {
-                int length = (int) Math.min(target.remaining(), mapping.length() - position);
-                if (cold.read(mapping, target.slice(target.position(), length), (int) position)) {
-                    target.position(target.position() + length);
-                    return length;
-                }
+            // The rest of an active segment is a hole. Reading it allocates a page on tmpfs, which may be full.
+            int length = (int) Math.min(target.remaining(), segment.length() - position);
+            if (length <= 0) {
+                return 0;
             }
-            return new MappedFile(segment.name(), mapping).read(target, position);
+            Mapping mapping = segment.mapping();
+            if (cold.isCold(mapping, (int) position, length)
+                    && cold.read(mapping, target.slice(target.position(), length), (int) position)) {
+                target.position(target.position() + length);
+                return length;
+            }
+            int limit = target.limit();
+            try {
+                return new MappedFile(segment.name(), mapping).read(target.limit(target.position() + length), position);
+            } finally {
+                target.limit(limit);
+            }
         } finally {
             epoch.exit(slot);
         }
