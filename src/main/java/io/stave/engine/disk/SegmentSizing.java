@@ -99,6 +99,11 @@ public final class SegmentSizing {
         return deletions;
     }
 
+    /** Whether slow deletions make new segments shorter than {@link #now}. */
+    public boolean isShortened() {
+        return deletable(deletions, stored()) < now();
+    }
+
     static long deletable(DeletionTimes deletions, long stored) {
         return Math.max(deletions.maxLength(), stored / MAX_SHARES) / PageCache.BLOCK * PageCache.BLOCK;
     }

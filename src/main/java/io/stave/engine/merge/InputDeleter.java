@@ -3,12 +3,15 @@ package io.stave.engine.merge;
 import io.stave.engine.common.NanoClock;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
+import io.stave.engine.disk.DeletionTimes;
 import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.io.ReadableFile;
 import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.ObsoleteFiles;
 import io.stave.engine.segments.PinnedFiles;
 import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.Segment;
+import java.io.IOException;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -112,22 +115,34 @@ public final class InputDeleter {
 
     private void delete(Segment input) {
         input.hint().close();
+        long hintBytes = DeletionTimes.counts(input.length()) ? hintLength(input) : 0;
         long started = clock.nanos();
         if (obsoleteFiles.delete(input.name())) {
-            measured(input, clock.nanos() - started);
+            long between = clock.nanos();
             obsoleteFiles.delete(HintFile.name(input.id()));
+            DeletionTimes times = store.sizing().deletions();
+            if (times.add(input.length(), between - started, hintBytes, clock.nanos() - between)) {
+                warn(times);
+            }
         }
     }
 
-    private void measured(Segment input, long nanos) {
-        if (store.sizing().deletions().add(input.length(), nanos) && !warned.getAndSet(true)) {
+    private long hintLength(Segment input) {
+        try (ReadableFile hint = store.directory().open(HintFile.name(input.id()))) {
+            return hint.length();
+        } catch (IOException e) {
+            return 0;
+        }
+    }
+
+    private void warn(DeletionTimes times) {
+        if (!warned.getAndSet(true)) {
             new StoreLog(store.directory().path())
                     .warn(
-                            "deleting merged segments is slow, about "
-                                    + Math.round(nanos / 1e6 * (256 << 20) / input.length())
-                                    + " ms per 256 MiB, which may stall reads. New segments will be shorter. If the file"
-                                    + " system is mounted with 'discard', mount it without, and run fstrim at a quiet"
-                                    + " time instead.",
+                            "deleting merged segments is slow, " + times.describe() + ", which may stall reads. "
+                                    + (store.sizing().isShortened() ? "New segments will be shorter. " : "")
+                                    + "If the file system is mounted with 'discard', mount it without, and run fstrim at a"
+                                    + " quiet time instead.",
                             null);
         }
     }

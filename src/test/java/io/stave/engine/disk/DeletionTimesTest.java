@@ -13,6 +13,7 @@ class DeletionTimesTest {
     private static final long STORE = 10_000 * MIB;
 
     private long usualLength = 256 * MIB;
+    private long fixedNanos;
     private final DeletionTimes deletions = new DeletionTimes(() -> usualLength);
 
     private long deletable(long stored) {
@@ -22,9 +23,42 @@ class DeletionTimesTest {
     private boolean delete(int times, long mebibytes, long millis) {
         boolean slow = false;
         for (int i = 0; i < times; i++) {
-            slow = deletions.add(mebibytes * MIB, TimeUnit.MILLISECONDS.toNanos(millis));
+            long nanos = TimeUnit.MILLISECONDS.toNanos(millis);
+            slow = deletions.add(mebibytes * MIB, fixedNanos + nanos, mebibytes * MIB / 8, fixedNanos + nanos / 8);
         }
         return slow;
+    }
+
+    @Test
+    void fixedCostPerFileShortensNothing() {
+        for (long millis : new long[] {25, 100, 1000}) {
+            fixedNanos = TimeUnit.MILLISECONDS.toNanos(millis);
+            assertFalse(delete(5, 8, 0));
+            assertFalse(delete(5, 15, 1));
+            assertFalse(delete(5, 256, 50));
+            assertEquals(fixedNanos + TimeUnit.MILLISECONDS.toNanos(50), deletions.slowestNanos());
+        }
+    }
+
+    @Test
+    void segmentsAreNotShortenedBelowWhereTheFixedCostDominates() {
+        fixedNanos = TimeUnit.MILLISECONDS.toNanos(41);
+        assertTrue(delete(5, 256, 256));
+        assertEquals(40 * MIB, deletable(STORE));
+        assertEquals("about 256 ms per 256 MiB and 41 ms per file", deletions.describe());
+        assertTrue(delete(5, 40, 40));
+
+        fixedNanos = TimeUnit.MILLISECONDS.toNanos(200);
+        assertFalse(delete(5, 256, 256));
+    }
+
+    @Test
+    void segmentWithoutAUsefulHintHasTheFixedCostOfTheOthers() {
+        fixedNanos = TimeUnit.MILLISECONDS.toNanos(25);
+        assertFalse(delete(3, 15, 0));
+        for (int i = 0; i < 5; i++) {
+            assertFalse(deletions.add(15 * MIB, fixedNanos, i % 2 * 14 * MIB, fixedNanos / 2));
+        }
     }
 
     @Test

@@ -80,7 +80,7 @@ class SegmentSizingTest {
                     new SegmentSizing(new LiveSegments(segments), MergePolicy.automatic(), 256 * MIB, Long.MAX_VALUE);
             long planned = sizing.now();
             for (int i = 0; i < 3; i++) {
-                boolean unused = sizing.deletions().add(256 * MIB, TimeUnit.SECONDS.toNanos(5));
+                boolean unused = sizing.deletions().add(256 * MIB, TimeUnit.SECONDS.toNanos(5), 0, 0);
             }
 
             long expected = (store == 1000 ? 16 : 142) * MIB;
