@@ -150,8 +150,10 @@ public final class Queries implements PublicationListener {
         index.published(group);
         if (group.hasDropRecords()) {
             List<Drop> unfinished = reads.drops().list();
-            sizes.dropsChanged(
-                    unfinished.subList(unfinished.size() - group.dropped().size(), unfinished.size()));
+            List<Drop> begun =
+                    unfinished.subList(unfinished.size() - group.dropped().size(), unfinished.size());
+            snapshots.dropped(begun);
+            sizes.dropsChanged(begun);
         }
     }
 

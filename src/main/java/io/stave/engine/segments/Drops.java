@@ -175,7 +175,15 @@ public final class Drops {
         return covering(copy, 0, copy.length);
     }
 
-    private @Nullable Drop covering(byte[] array, int from, int to) {
+    /** Whether one of them covers any key of a range. */
+    public boolean overlap(Bounds range) {
+        int next = piecesUpTo(range.from(), 0, range.from().length);
+        return (next > 0 && pieces.get(next - 1).range().overlaps(range))
+                || (next < pieces.size() && pieces.get(next).range().overlaps(range));
+    }
+
+    /** Returns the number of pieces that start at or before a key. */
+    private int piecesUpTo(byte[] array, int from, int to) {
         int low = 0;
         int high = pieces.size();
         while (low < high) {
@@ -187,10 +195,15 @@ public final class Drops {
                 high = middle;
             }
         }
-        if (low == 0) {
+        return low;
+    }
+
+    private @Nullable Drop covering(byte[] array, int from, int to) {
+        int count = piecesUpTo(array, from, to);
+        if (count == 0) {
             return null;
         }
-        Piece piece = pieces.get(low - 1);
+        Piece piece = pieces.get(count - 1);
         byte[] end = piece.to;
         return end == null || Arrays.compareUnsigned(array, from, to, end, 0, end.length) < 0 ? piece.drop : null;
     }

@@ -6,11 +6,13 @@ import io.stave.Isolation;
 import io.stave.Range;
 import io.stave.StoreIOException;
 import io.stave.WriteOptions;
+import io.stave.engine.common.KeyBytes;
 import io.stave.engine.log.KeyChange;
 import io.stave.engine.query.range.MergedKeys;
 import io.stave.engine.query.range.StoreRange;
 import io.stave.engine.query.snapshot.SnapshotHandle;
 import io.stave.engine.read.VersionedValue;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.write.PendingKeys;
 import io.stave.engine.write.ReadSet;
 import io.stave.internal.Bounds;
@@ -125,17 +127,22 @@ final class SnapshotBackend extends EngineBackend {
                 return false;
             }
         }
-        return true;
+        return !hasLaterDrop(writes); // last, because the conditions see only unfinished drops
+    }
+
+    private boolean hasLaterDrop(WriteBuffer writes) {
+        Drops later = snapshot.laterDrops();
+        return !later.isEmpty()
+                && (writes.dropped().stream().anyMatch(later::overlap)
+                        || writes.all().keySet().stream()
+                                .anyMatch(key -> later.covering(KeyBytes.of(key.array())) != null));
     }
 
     /** Reads only the newer segments. A tombstone counts if it has changed something, unlike those of an older drop. */
     private boolean hasLaterRecord(Bounds range, long begun) {
         Predicate<MergedKeys> harmless =
                 newest -> newest.sequence() <= begun || (newest.tombstone() && !snapshot.contains(newest.key()));
-        return context.reads().drops().list().stream()
-                        .anyMatch(
-                                drop -> drop.sequence() > begun && drop.range().overlaps(range))
-                || context.keys().walkRecords(range, segment -> segment.maxSequence() > begun, harmless) != null;
+        return context.keys().walkRecords(range, segment -> segment.maxSequence() > begun, harmless) != null;
     }
 
     /** A group counts as pending for a moment after it is published, so the snapshot may already have its writes. */

@@ -193,6 +193,24 @@ class DropTest extends DropStores {
         }
     }
 
+    @Test
+    void handleHoldsUpNoDropOfUnseenKeysAndConflictsWithAllOnceItHasLostTrack() {
+        try (Stave store = open(disk, OPTIONS.segmentLength(1 << 20).snapshotBytes(64 << 10))) {
+            for (int drops : new int[] {100, 1000}) {
+                Batch batch = new Batch();
+                for (int i = 0; i < drops; i++) {
+                    batch.put(key("b", i), VALUE).dropPrefix(key("b", i));
+                }
+                boolean conflict = conflicts(store, tx -> tx.put(bytes("a"), VALUE), () -> {
+                    store.apply(batch);
+                    purge(store);
+                    assertEquals(0, store.stats().unfinishedDrops());
+                });
+                assertEquals(drops == 1000, conflict);
+            }
+        }
+    }
+
     private static boolean conflicts(Stave store, Consumer<TransactionHandle> own, Runnable other) {
         try (TransactionHandle tx = store.begin(Isolation.SNAPSHOT)) {
             own.accept(tx);

@@ -14,6 +14,7 @@ import io.stave.engine.query.range.StoreRange;
 import io.stave.engine.read.Extent;
 import io.stave.engine.read.ReadAhead;
 import io.stave.engine.read.VersionedValue;
+import io.stave.engine.segments.Drops;
 import io.stave.internal.Bounds;
 import java.lang.ref.Cleaner;
 import java.time.Instant;
@@ -104,6 +105,11 @@ public final class SnapshotHandle implements Snapshot {
     /** Whether a key that is present in the snapshot has been overwritten, deleted or swept since. Reads no record. */
     public boolean wasReplaced(byte[] key) {
         return snapshots.visibility(snapshot).wasReplaced(KeyBytes.of(key));
+    }
+
+    /** Returns the drops that have begun since this snapshot, which must be a handle's. */
+    public Drops laterDrops() {
+        return snapshots.dropsSince(snapshot);
     }
 
     public StoreRange range(Bounds bounds) {

@@ -8,6 +8,7 @@ import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.TransactionCounters;
 import io.stave.engine.common.Worker;
+import io.stave.engine.format.segment.Drop;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.FingerprintTable;
@@ -20,6 +21,7 @@ import io.stave.engine.read.BlobFiles;
 import io.stave.engine.read.ReadContext;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.read.SegmentFile;
+import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.PinnedFiles;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.write.Publication;
@@ -71,6 +73,12 @@ public final class Snapshots {
     @GuardedBy("lock")
     private final Set<OpenSnapshot> transactions = new LinkedHashSet<>();
 
+    @GuardedBy("lock")
+    private final LaterDrops laterDrops;
+
+    /** The sequence of the newest drop that was added to them. Written under the lock. */
+    private volatile long lastDrop;
+
     /** {@code limit} is the memory limit per snapshot, in bytes. */
     public Snapshots(
             EngineContext engine,
@@ -87,6 +95,7 @@ public final class Snapshots {
         this.logger = new StoreLog(store.directory().path());
         this.undo = new UndoLog(lock, memory, limit);
         this.spareBytes = limit / 8;
+        this.laterDrops = new LaterDrops(limit);
         this.recorder = new UndoRecorder(undo, store, reads);
         this.cleaner = engine.worker("stave-undo", this::purge);
     }
@@ -155,6 +164,10 @@ public final class Snapshots {
             if (!transactions.isEmpty()) {
                 oldestTransactionNanos = transactions.iterator().next().openedNanos();
             }
+            laterDrops.removeUpTo(
+                    transactions.isEmpty()
+                            ? Long.MAX_VALUE
+                            : transactions.iterator().next().point().sequence());
             transactionCount = transactions.size();
         }
         if (undo.openCount() > 0) {
@@ -237,6 +250,32 @@ public final class Snapshots {
 
     public UndoRecorder recorder() {
         return recorder;
+    }
+
+    /** Called under the publication lock with the drops that a group has begun. */
+    @SuppressWarnings("GuardedBy") // the caller holds the same lock through its own field
+    public void dropped(List<Drop> begun) {
+        if (!transactions.isEmpty() && !begun.isEmpty()) {
+            laterDrops.addAll(begun);
+            lastDrop = begun.get(begun.size() - 1).sequence();
+        }
+    }
+
+    /** Returns the drops that have begun since the snapshot of a handle, finished or not. */
+    Drops dropsSince(OpenSnapshot snapshot) {
+        if (lastDrop <= snapshot.point().sequence()) {
+            return Drops.NONE;
+        }
+        List<Drop> later;
+        StackGuard.ensureRoom();
+        lock.lock();
+        try {
+            snapshot.ensureOpen();
+            later = laterDrops.after(snapshot.point().sequence());
+        } finally {
+            lock.unlock();
+        }
+        return Drops.of(later, 0);
     }
 
     /** Creates the visibility check for one cursor of this snapshot. */
