@@ -13,6 +13,8 @@ import io.stave.Stave;
 import io.stave.TransactionHandle;
 import io.stave.cli.inspect.StoreView;
 import io.stave.cli.terminal.ExitCode;
+import io.stave.engine.format.segment.Drop;
+import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.support.Background;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -89,6 +91,25 @@ class DropCommandsTest {
         try (StoreView view = StoreView.open(store)) {
             assertNull(view.manifest().drops());
         }
+    }
+
+    @Test
+    void repairSaysThatADropMayBeLost() throws IOException {
+        dropWithoutFinishing();
+        Drop drop;
+        try (StoreView view = StoreView.open(store)) {
+            drop = view.manifest().unfinishedDrops().get(0);
+        }
+        Path home = store.resolve(SegmentNames.segment(drop.segmentId()));
+        byte[] content = Files.readAllBytes(home);
+        content[(int) drop.offset()] ^= 1;
+        Files.write(home, content);
+        Files.delete(store.resolve("MANIFEST"));
+
+        assertContains(
+                "\"mayHaveHeldDrops\":[\"" + home.getFileName(),
+                run(ExitCode.CORRUPTION, "repair", "--dry-run", "--json", store).replaceAll("\\s", ""));
+        assertContains("0 keys; dropped keys may be back", run(ExitCode.OK, "repair", store));
     }
 
     @Test

@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
             "Copies each damaged segment and its hint to the directory 'quarantine' in the store, writes"
                     + " the intact records into new segments, and lists what is lost: byte ranges, and the keys if"
                     + " the hint names them. A key whose newest record is lost no longer exists afterwards. If no"
-                    + " hint names the lost records, an older or deleted value may reappear.",
+                    + " hint names the lost records, an older or deleted value may reappear. If lost bytes may have held a drop, the repair says so.",
             "",
             "A key whose blob file is missing is listed and deleted. The contents of blobs are not read.",
             "",
@@ -79,6 +79,7 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
      * @param unconfirmed the keys that are kept, but may have been deleted
      * @param blobs the keys that are deleted because their blob is missing, each with the name of that file
      * @param lostKeys the number of keys whose newest value is known to be lost
+     * @param mayHaveHeldDrops the segments whose lost bytes may have held a drop, so that its keys may be back
      */
     public record Findings(
             String store,
@@ -90,7 +91,8 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
             List<String> tables,
             List<ReportedKey> unconfirmed,
             List<ReportedKey> blobs,
-            long lostKeys)
+            long lostKeys,
+            List<String> mayHaveHeldDrops)
             implements HasExitCode {
 
         @Override
@@ -177,7 +179,8 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
                 plan.tables(),
                 ReportedKey.of(plan.unconfirmed(), bytes.form()),
                 ReportedKey.of(plan.losses().blobs(), bytes.form()),
-                plan.losses().keys());
+                plan.losses().keys(),
+                plan.mayHaveHeldDrops());
     }
 
     private Findings.Segment segment(Damage damage) {
@@ -240,6 +243,12 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
             printer.line("These keys are kept, but may have been deleted: not all later writes are in the files.");
             ReportedKey.show(found.unconfirmed(), printer, bytes.form());
         }
+        if (!found.mayHaveHeldDrops().isEmpty()) {
+            printer.heading("possibly lost drops");
+            printer.line("The lost bytes of these segments may have held a drop, which no hint lists.");
+            printer.line("If the application drops key spaces or ranges, check that they are still gone.");
+            found.mayHaveHeldDrops().forEach(segment -> printer.line("segment", segment));
+        }
         printer.heading(found.done() ? "repaired" : "a repair would do this; nothing was changed");
         printer.line("lost in total", total(found));
         String quarantine = Text.safe(found.store()) + "/" + Repair.QUARANTINE;
@@ -273,6 +282,9 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
                 .count();
         if (unlisted > 0) {
             total += ", and unknown keys in " + Units.counted(unlisted, "segment");
+        }
+        if (!found.mayHaveHeldDrops().isEmpty()) {
+            total += "; dropped keys may be back";
         }
         boolean warned =
                 found.manifest() != null && !found.manifest().warnings().isEmpty();

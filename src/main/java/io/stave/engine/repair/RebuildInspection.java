@@ -13,6 +13,7 @@ import io.stave.engine.format.segment.RecordSearch;
 import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentCompression;
 import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.format.segment.SegmentScanner;
 import io.stave.engine.io.RandomBytes;
 import io.stave.engine.io.ReadableFile;
@@ -68,6 +69,11 @@ final class RebuildInspection {
     private final List<Damage> damages = new ArrayList<>();
     private final List<Rebuild.Leftover> leftovers = new ArrayList<>();
 
+    /** The leftovers that have lost bytes. */
+    private final List<LostDrops.Missing> unreadable = new ArrayList<>();
+
+    private long lastDropSequence;
+
     /** By sequence. A newer segment has the copy that an interrupted repair has made. */
     private final Map<Long, Drop> drops = new TreeMap<>();
 
@@ -98,6 +104,7 @@ final class RebuildInspection {
 
     private RepairPlan plan(String reason) throws IOException {
         leftovers.addAll(files.unidentified());
+        files.destroyed().forEach(id -> unreadable.add(new LostDrops.Missing(id, SegmentNames.segment(id))));
         if (merged != null) {
             merged.unfinishedDrops().forEach(drop -> drops.put(drop.sequence(), drop));
         }
@@ -117,10 +124,7 @@ final class RebuildInspection {
         }
         // A record is not lost if another segment has a copy.
         damages.replaceAll(damage -> damage.withRecords(record -> seen.add(record.version())));
-        return complete(
-                new RepairPlan(manifest(), List.copyOf(damages), List.of(), List.of(), null, List.of(), Losses.NONE),
-                spares,
-                reason);
+        return complete(new RepairPlan(manifest(), damages, List.of(), List.of()), spares, reason);
     }
 
     /** Adds what the spares supply, and the keys whose fate the files leave open. */
@@ -134,9 +138,13 @@ final class RebuildInspection {
         merges.collect(doubtful);
         List<KeyRecord> puts = doubtful.newest(directory, plan);
         List<KeyRecord> undecided = puts.stream().filter(merges::wasDropped).toList();
+        List<LostDrops.Missing> missing = new ArrayList<>(unreadable);
+        missing.addAll(warnings.missing());
+        List<String> lostDrops = LostDrops.find(directory, files, union, merged, missing);
         return plan.with(
-                new Rebuild(reason, List.copyOf(leftovers), undecided, warnings.list(damages)),
-                puts.stream().filter(put -> !merges.wasDropped(put)).toList());
+                        new Rebuild(reason, List.copyOf(leftovers), undecided, warnings.list(damages, lostDrops)),
+                        puts.stream().filter(put -> !merges.wasDropped(put)).toList())
+                .withLostDrops(lostDrops);
     }
 
     private boolean isObsolete(FoundSegment segment) throws IOException {
@@ -216,7 +224,7 @@ final class RebuildInspection {
         }
         Scanned scanned = scan(segment, part);
         Salvage salvage = new Salvage(directory, NO_CEILING, scanned.entry, scanned.end);
-        long lastSequence = seen.max();
+        long lastSequence = Math.max(seen.max(), lastDropSequence);
         SequenceSet duplicates = new SequenceSet();
         salvage.walk(record -> {
             if (!seen.add(record.sequence())) {
@@ -226,7 +234,8 @@ final class RebuildInspection {
         });
         salvage.drops().forEach(drop -> drops.put(drop.sequence(), drop));
         merges.add(segment, salvage, duplicates);
-        if (salvage.kept() > 0) {
+        lastDropSequence = Math.max(lastDropSequence, salvage.lastDropSequence());
+        if (salvage.kept() > 0 || salvage.lastDropSequence() > 0) {
             warnings.found(segment, lastSequence);
         }
         boolean onlyDrops = salvage.kept() == 0 && scanned.entry.maxSequence() > 0;
@@ -234,6 +243,9 @@ final class RebuildInspection {
         if (redundant && (scanned.damage == null || (!segment.isSealed() && !segment.isLog()))) {
             String why = salvage.kept() == 0 ? "it has no intact records" : "older segments have all its records";
             leftovers.add(new Rebuild.Leftover(segment.name(), why));
+            if (salvage.kept() == 0 && !salvage.lost().isEmpty()) {
+                unreadable.add(new LostDrops.Missing(segment.id(), segment.name()));
+            }
         } else if (scanned.damage == null && duplicates.size() == 0) {
             intact.add(scanned.entry);
         } else {

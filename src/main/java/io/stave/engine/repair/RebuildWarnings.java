@@ -2,15 +2,14 @@ package io.stave.engine.repair;
 
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the signs that a rebuilt MANIFEST may differ from the lost one. */
@@ -26,7 +25,7 @@ final class RebuildWarnings {
     /** {@code MERGED} accounts for the segments up to this id. */
     private final long recordedIds;
 
-    private final List<String> gaps = new ArrayList<>();
+    private final List<LostDrops.Missing> gaps = new ArrayList<>();
     private boolean unrecordedMerge;
 
     RebuildWarnings(StoreDirectory directory, SegmentDiscovery files) {
@@ -44,7 +43,8 @@ final class RebuildWarnings {
                 gaps.clear(); // presumably its inputs
             }
         } else if (segment.isLog() && followsGap(segment, lastSequence)) {
-            gaps.add("the one before " + segment.name());
+            long id = segment.predecessorId() == 0 ? segment.id() - 1 : segment.predecessorId();
+            gaps.add(new LostDrops.Missing(id, "the one before " + segment.name()));
         }
     }
 
@@ -64,24 +64,35 @@ final class RebuildWarnings {
                 && !files.segments().containsKey(segment.id() - 1);
     }
 
-    List<String> list(List<Damage> damages) throws IOException {
-        Set<String> present = new HashSet<>(directory.list());
+    /** The segments of which not even the hint is left. */
+    List<LostDrops.Missing> missing() throws IOException {
+        return withoutFile().stream()
+                .filter(segment -> !files.segments().containsKey(segment.id()))
+                .toList();
+    }
+
+    private List<LostDrops.Missing> withoutFile() throws IOException {
+        List<LostDrops.Missing> missing = new ArrayList<>(gaps);
+        for (ListedSegment listed : merged == null ? List.<ListedSegment>of() : merged.segments()) {
+            String name = SegmentNames.segment(listed.id());
+            if ((listed.isSealed() || listed.length() > SegmentHeader.LENGTH) && !directory.exists(name)) {
+                missing.add(new LostDrops.Missing(listed.id(), name));
+            }
+        }
+        return missing;
+    }
+
+    List<String> list(List<Damage> damages, List<String> mayHaveHeldDrops) throws IOException {
         List<String> warnings = new ArrayList<>();
-        List<String> missing = new ArrayList<>(gaps);
+        List<String> missing =
+                withoutFile().stream().map(LostDrops.Missing::name).toList();
         if (merged == null) {
             warnings.add(
                     "there is no MERGED file, which is normal before the first merge and up to release 0.4."
                             + " If the store stopped during a merge, or with a snapshot open after one, deleted keys may be back");
-        } else {
-            merged.segments().stream()
-                    .filter(ListedSegment::isSealed)
-                    .map(listed -> SegmentNames.segment(listed.id()))
-                    .filter(name -> !present.contains(name))
-                    .forEach(missing::add);
-            if (unrecordedMerge) {
-                warnings.add("MERGED does not record the last merge, which is normal if that was interrupted."
-                        + " If older files were copied back, or release 0.4 ran it, deleted keys may be back");
-            }
+        } else if (unrecordedMerge) {
+            warnings.add("MERGED does not record the last merge, which is normal if that was interrupted."
+                    + " If older files were copied back, or release 0.4 ran it, deleted keys may be back");
         }
         if (!missing.isEmpty()) {
             warnings.add("segments are missing: " + String.join(", ", missing)
@@ -91,11 +102,14 @@ final class RebuildWarnings {
             warnings.add("without the MANIFEST and a hint, damage after the last sync marker looks like a torn tail."
                     + " If the store was closed cleanly, the bytes that are cut off held acknowledged writes");
         }
+        if (!mayHaveHeldDrops.isEmpty()) {
+            warnings.add("lost bytes may have held a drop, so dropped keys may be back");
+        }
         if (merged == null && files.writers().size() > 1) {
             warnings.add("the files were written by " + files.writers().size()
                     + " stores, which is expected only after a restore");
         }
-        if (present.contains(StoreFiles.CHECKPOINT)) {
+        if (directory.exists(StoreFiles.CHECKPOINT)) {
             warnings.add("the directory is marked as a checkpoint. If that was interrupted, it lacks segments");
         }
         return List.copyOf(warnings);

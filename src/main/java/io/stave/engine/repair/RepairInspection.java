@@ -73,14 +73,7 @@ final class RepairInspection {
         inspection.inspect();
         List<String> tables =
                 List.copyOf(ImageInspection.of(directory).unusable().keySet());
-        RepairPlan plan = new RepairPlan(
-                manifest,
-                List.copyOf(inspection.damages),
-                List.copyOf(inspection.hints),
-                tables,
-                null,
-                List.of(),
-                Losses.NONE);
+        RepairPlan plan = new RepairPlan(manifest, inspection.damages, inspection.hints, tables);
         return inspection.withLosses(plan.damages().isEmpty() ? plan : inspection.withSpares(plan));
     }
 
@@ -95,7 +88,8 @@ final class RepairInspection {
     private RepairPlan withSpares(RepairPlan plan) throws IOException {
         try {
             List<FoundSegment> spares = new ArrayList<>();
-            for (FoundSegment found : SegmentDiscovery.of(directory).segments().values()) {
+            SegmentDiscovery files = SegmentDiscovery.of(directory);
+            for (FoundSegment found : files.segments().values()) {
                 if (manifest.segment(found.id()).isEmpty()
                         && manifest.knows(found.storeId())
                         && directory.exists(found.name())) {
@@ -104,7 +98,9 @@ final class RepairInspection {
             }
             DoubtfulPuts doubtful = new DoubtfulPuts();
             RepairPlan supplied = SpareSegments.supply(directory, plan, manifest, spares, doubtful);
-            return supplied.with(null, doubtful.newest(directory, supplied));
+            List<String> lostDrops =
+                    manifest.drops() == null ? List.of() : LostDrops.find(directory, files, plan, manifest, List.of());
+            return supplied.with(null, doubtful.newest(directory, supplied)).withLostDrops(lostDrops);
         } catch (NoSuchFileException e) {
             return plan; // a writer has deleted a file during a dry run
         }
@@ -239,7 +235,7 @@ final class RepairInspection {
     }
 
     /** Returns the hint file's entries within the lost ranges, or null if there is no valid hint file. */
-    private static @Nullable List<Damage.LostRecord> lostRecords(
+    static @Nullable List<Damage.LostRecord> lostRecords(
             StoreDirectory directory, ListedSegment segment, List<Damage.Range> lost) {
         List<Damage.LostRecord> records = new ArrayList<>();
         if (lost.isEmpty()) {

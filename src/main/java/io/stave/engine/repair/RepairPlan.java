@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param rebuild null unless the MANIFEST is rebuilt
  * @param unconfirmed the values that are kept, although a delete that no file has may have followed them
  * @param losses the keys whose values are gone. The caller deletes those with a missing blob once the store opens
+ * @param mayHaveHeldDrops the segments whose lost bytes may have held a drop, so that its keys may be back
  */
 public record RepairPlan(
         Manifest manifest,
@@ -36,7 +37,12 @@ public record RepairPlan(
         List<String> tables,
         @Nullable Rebuild rebuild,
         List<KeyRecord> unconfirmed,
-        Losses losses) {
+        Losses losses,
+        List<String> mayHaveHeldDrops) {
+
+    RepairPlan(Manifest manifest, List<Damage> damages, List<ListedSegment> hints, List<String> tables) {
+        this(manifest, List.copyOf(damages), List.copyOf(hints), tables, null, List.of(), Losses.NONE, List.of());
+    }
 
     /** Whether there is nothing to repair. */
     public boolean isEmpty() {
@@ -52,15 +58,25 @@ public record RepairPlan(
     }
 
     RepairPlan withDamages(List<Damage> all) {
-        return new RepairPlan(manifest, List.copyOf(all), hints, tables, rebuild, unconfirmed, losses);
+        return new RepairPlan(
+                manifest, List.copyOf(all), hints, tables, rebuild, unconfirmed, losses, mayHaveHeldDrops);
     }
 
     RepairPlan with(@Nullable Rebuild newManifest, List<KeyRecord> values) {
-        return new RepairPlan(manifest, damages, hints, tables, newManifest, values, losses);
+        return new RepairPlan(manifest, damages, hints, tables, newManifest, values, losses, mayHaveHeldDrops);
     }
 
     RepairPlan with(Losses found) {
-        return new RepairPlan(manifest, damages, hints, tables, rebuild, unconfirmed, found);
+        return new RepairPlan(manifest, damages, hints, tables, rebuild, unconfirmed, found, mayHaveHeldDrops);
+    }
+
+    RepairPlan withLostDrops(List<String> segments) {
+        return new RepairPlan(manifest, damages, hints, tables, rebuild, unconfirmed, losses, segments);
+    }
+
+    /** Whether records may be lost that no hint names, and that therefore get no tombstone in their place. */
+    boolean hasUnnamedLoss() {
+        return damages.stream().anyMatch(damage -> damage.records() == null || damage.cut() != null);
     }
 
     /** The lost records that hints name. Tombstones take their place. */
@@ -160,7 +176,11 @@ public record RepairPlan(
                 tables,
                 null,
                 confirmed.isEmpty() ? List.of() : unconfirmed,
-                losses);
+                losses,
+                confirmed.stream()
+                        .map(Damage::file)
+                        .filter(mayHaveHeldDrops::contains)
+                        .toList());
     }
 
     /** The damage descriptions by file name. */

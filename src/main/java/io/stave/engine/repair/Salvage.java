@@ -31,6 +31,7 @@ final class Salvage {
     private Damage.@Nullable Range tail;
     private long kept;
     private final List<Drop> drops = new ArrayList<>();
+    private long lastDropSequence;
 
     /** {@code end} must be a batch boundary. */
     Salvage(StoreDirectory directory, long sequenceCeiling, ListedSegment segment, long end) {
@@ -48,6 +49,11 @@ final class Salvage {
     /** The drops that begin among them. A repair ignores their ends, since it may lose their tombstones. */
     List<Drop> drops() {
         return List.copyOf(drops);
+    }
+
+    /** The sequence of the last record that begins or ends a drop, or 0. */
+    long lastDropSequence() {
+        return lastDropSequence;
     }
 
     /** The corrupt ranges between them. */
@@ -83,6 +89,7 @@ final class Salvage {
                 lost.add(new Damage.Range(at, Math.min(next, used)));
                 return next;
             });
+            lastDropSequence = walk.lastDropSequence();
             if (end != WHOLE_FILE && length < end) {
                 lost.add(new Damage.Range(Math.max(length, SegmentHeader.LENGTH), end));
             }

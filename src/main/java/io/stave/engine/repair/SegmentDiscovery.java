@@ -41,6 +41,7 @@ final class SegmentDiscovery {
     private final @Nullable Manifest merged;
     private final NavigableMap<Long, FoundSegment> segments = new TreeMap<>();
     private final List<Rebuild.Leftover> unidentified = new ArrayList<>();
+    private final List<Long> destroyed = new ArrayList<>();
 
     /** The store that wrote each segment and blob, by file id. */
     private final NavigableMap<Long, StoreId> writers = new TreeMap<>();
@@ -116,6 +117,11 @@ final class SegmentDiscovery {
     /** The files that are only named like segments. */
     List<Rebuild.Leftover> unidentified() {
         return unidentified;
+    }
+
+    /** The ids of those among them that are long enough to have held records. */
+    List<Long> destroyed() {
+        return destroyed;
     }
 
     /** The stores that wrote the files, the latest first. A restored store has several. */
@@ -201,6 +207,9 @@ final class SegmentDiscovery {
                 }
             }
             unidentified.add(new Rebuild.Leftover(name, "neither its header nor any record is intact"));
+            if (length > SegmentHeader.LENGTH) {
+                destroyed.add(id);
+            }
         } catch (NoSuchFileException e) {
             return; // an unusable hint without a segment
         }

@@ -1,0 +1,147 @@
+package io.stave.engine.drop;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Stave;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.Drop;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.repair.RepairPlan;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** A repair reports the lost bytes that may have held a drop, and no others. */
+class LostDropTest extends RepairedStores {
+
+    private static void assertSuspects(long segment, RepairPlan plan) {
+        assertEquals(List.of(SegmentNames.segment(segment)), plan.mayHaveHeldDrops());
+    }
+
+    private static void assertNoSuspect(RepairPlan plan) {
+        assertTrue(plan.changesSegments());
+        assertEquals(List.of(), plan.mayHaveHeldDrops());
+    }
+
+    private SimulatedDirectory copy() {
+        return disk.afterCrash(CrashState.everything());
+    }
+
+    @Test
+    void damagedRecordIsReportedUnlessTheManifestHasTheDrop() throws IOException {
+        Drop drop = dropBetweenPuts();
+        flip(disk, drop.segmentId(), drop.offset());
+
+        RepairPlan rebuilt = rebuild(copy());
+        assertSuspects(drop.segmentId(), rebuilt);
+        assertTrue(rebuilt.rebuild().warnings().toString().contains("may have held a drop"));
+        assertNoSuspect(repair(disk));
+        assertEquals(List.of("before", "behind"), keysAfterOpen(disk));
+    }
+
+    @Test
+    void lostSegmentIsReportedWithAndWithoutItsHint() throws IOException {
+        long home = dropBetweenPuts().segmentId();
+        try (Stave store = open()) {
+            store.put(bytes("later"), new byte[1]);
+        }
+        disk.delete(SegmentNames.segment(home));
+        assertSuspects(home, rebuild(copy()));
+
+        loseHint(disk, home);
+        assertEquals(1, rebuild(disk).mayHaveHeldDrops().size());
+    }
+
+    @Test
+    void overwrittenSegmentIsReported() throws IOException {
+        long home = dropBetweenPuts().segmentId();
+        disk.damage(SegmentNames.segment(home), new byte[4096]);
+        loseHint(disk, home);
+        assertSuspects(home, rebuild(disk));
+    }
+
+    @Test
+    void cutTailIsReportedWithAndWithoutTheHint() throws IOException {
+        Drop drop = dropBetweenPuts();
+        String home = SegmentNames.segment(drop.segmentId());
+        disk.damage(home, Arrays.copyOf(disk.content(home), (int) drop.offset() + 10));
+        assertSuspects(drop.segmentId(), rebuild(copy()));
+
+        loseHint(disk, drop.segmentId());
+        assertSuspects(drop.segmentId(), rebuild(disk));
+    }
+
+    @Test
+    void damagedLogIsReportedDespiteTheManifest() throws IOException {
+        SimulatedDirectory killed;
+        try (Stave store = open()) {
+            fill(store, "a", 5, 10);
+            store.dropPrefix(bytes("a0000"));
+            fill(store, "b", 20, 10);
+            killed = copy();
+        }
+        long home = ManifestFile.read(disk).unfinishedDrops().get(0).segmentId();
+        SimulatedDirectory missing = killed.afterCrash(CrashState.everything());
+        flip(killed, home, offsetOf(killed, home, "a0000"));
+        assertSuspects(home, repair(killed));
+
+        missing.delete(SegmentNames.segment(home));
+        assertTrue(repair(missing).mayHaveHeldDrops().contains(SegmentNames.segment(home)));
+    }
+
+    @Test
+    void lossThatTheHintAccountsForIsNotReported() throws IOException {
+        Drop drop = dropBetweenPuts();
+        flip(disk, drop.segmentId(), offsetOf(disk, drop.segmentId(), "behind"));
+        flip(disk, drop.segmentId(), offsetOf(disk, drop.segmentId(), "before"));
+        assertNoSuspect(rebuild(disk));
+    }
+
+    @Test
+    void damagedSyncMarkerIsNotReported() throws IOException {
+        Drop drop = dropBetweenPuts();
+        int marker = (int) drop.offset() - RecordFormat.HEADER_LENGTH;
+        assertEquals(RecordFormat.SYNC_MARKER, disk.content(SegmentNames.segment(drop.segmentId()))[marker + 18]);
+        flip(disk, drop.segmentId(), marker);
+        loseHint(disk, drop.segmentId());
+        assertNoSuspect(rebuild(disk));
+    }
+
+    @Test
+    void lossFromBeforeTheFirstDropIsNotReported() throws IOException {
+        try (Stave store = open()) {
+            fill(store, "a", 100, 100);
+        }
+        dropBetweenPuts();
+        List<ListedSegment> segments = ManifestFile.read(disk).segments();
+        flip(disk, segments.get(0).id(), 100);
+        loseHint(disk, segments.get(0).id());
+        assertNoSuspect(repair(copy()));
+
+        disk.delete(SegmentNames.segment(segments.get(1).id()));
+        loseHint(disk, segments.get(1).id());
+        assertNoSuspect(rebuild(disk));
+    }
+
+    @Test
+    void sequencesOfDropsAreNoGapInTheLog() throws IOException {
+        try (Stave store = open()) {
+            store.dropPrefix(bytes("z"));
+            fill(store, "a", 10, 300); // so that the next segment is created, and never used
+            store.dropPrefix(bytes("a"));
+        }
+        try (Stave store = open()) {
+            store.put(bytes("later"), new byte[1]);
+        }
+        RepairPlan plan = rebuild(disk);
+        assertNoSuspect(plan);
+        assertFalse(plan.rebuild().warnings().toString().contains("missing"));
+    }
+}
