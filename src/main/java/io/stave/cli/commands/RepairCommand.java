@@ -113,7 +113,8 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
          * @param lost the byte ranges that fail verification
          * @param cut the torn tail, which was never known to be durable and which opening the store would also
          *     truncate; null if there is none
-         * @param records the records in the lost ranges according to the hint; null if no hint lists them
+         * @param records the records in the lost ranges according to the hint, except for dropped puts; null if no hint
+         *     lists them
          */
         public record Segment(
                 String file,
@@ -170,7 +171,7 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
         return new Findings(
                 store().toString(),
                 keys != null,
-                plan.damages().stream().map(this::segment).toList(),
+                plan.damages().stream().map(damage -> segment(damage, plan)).toList(),
                 keys,
                 RebuiltManifest.of(plan, bytes.form()),
                 plan.hints().stream()
@@ -183,7 +184,7 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
                 plan.mayHaveHeldDrops());
     }
 
-    private Findings.Segment segment(Damage damage) {
+    private Findings.Segment segment(Damage damage, RepairPlan plan) {
         ByteEncoding form = bytes.form();
         List<Damage.LostRecord> records = damage.records();
         return new Findings.Segment(
@@ -195,6 +196,7 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
                 records == null
                         ? null
                         : records.stream()
+                                .filter(record -> !plan.wasDropped(record))
                                 .map(record -> new Findings.Key(
                                         form.show(record.key()), record.version(), record.offset(), record.tombstone()))
                                 .toList());
@@ -316,7 +318,7 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
             printer.line("", "and " + Units.count(keys.size() - MAX_KEYS_SHOWN) + " more: --json lists them all");
         }
         if (keys.isEmpty() && !segment.lost().isEmpty()) {
-            printer.line("keys", "none: the lost records had been overwritten, deleted or copied");
+            printer.line("keys", "none: the lost records had been overwritten, deleted, dropped or copied");
         }
     }
 }

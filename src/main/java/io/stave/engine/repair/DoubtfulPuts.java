@@ -3,7 +3,6 @@ package io.stave.engine.repair;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.segments.Drops;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
@@ -30,8 +29,7 @@ final class DoubtfulPuts {
         if (!byKey.isEmpty()) {
             plan.walk(directory, file -> record -> supersede(record.key(), record.sequence()));
             plan.lostRecords().forEach(lost -> supersede(lost.key(), lost.version()));
-            Drops drops = plan.drops(directory, true);
-            byKey.values().removeIf(put -> drops.hide(KeyBytes.of(put.key()), put.version()));
+            byKey.values().removeIf(put -> plan.drops().hide(KeyBytes.of(put.key()), put.version()));
         }
         return List.copyOf(byKey.values());
     }

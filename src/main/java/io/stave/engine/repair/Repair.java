@@ -66,8 +66,8 @@ public final class Repair {
     private final Drops drops;
     private long lastId;
 
-    private Repair(StoreDirectory directory, RepairPlan plan) throws IOException {
-        this.drops = plan.drops(directory, false);
+    private Repair(StoreDirectory directory, RepairPlan plan) {
+        this.drops = plan.unfinishedDrops();
         this.directory = directory;
         this.plan = plan;
         this.lastId = plan.manifest().segmentIdCeiling();

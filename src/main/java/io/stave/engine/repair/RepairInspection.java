@@ -41,6 +41,7 @@ final class RepairInspection {
     private final List<Damage> damages = new ArrayList<>();
     private final List<ListedSegment> hints = new ArrayList<>();
     private final Set<ListedSegment> withoutBlobs = new HashSet<>();
+    private List<LogPart> log = List.of();
 
     RepairInspection(StoreDirectory directory, Manifest manifest) {
         this.directory = directory;
@@ -74,7 +75,19 @@ final class RepairInspection {
         List<String> tables =
                 List.copyOf(ImageInspection.of(directory).unusable().keySet());
         RepairPlan plan = new RepairPlan(manifest, inspection.damages, inspection.hints, tables);
-        return inspection.withLosses(plan.damages().isEmpty() ? plan : inspection.withSpares(plan));
+        return plan.damages().isEmpty()
+                ? inspection.withMissingBlobs(plan)
+                : inspection.withLosses(inspection.withSpares(inspection.withDrops(plan)));
+    }
+
+    /** Spares an intact store the search for drops. */
+    private RepairPlan withMissingBlobs(RepairPlan plan) throws IOException {
+        RepairPlan found = withLosses(plan);
+        return found.losses().blobs().isEmpty() ? found : withLosses(withDrops(plan));
+    }
+
+    private RepairPlan withDrops(RepairPlan plan) throws IOException {
+        return plan.with(ReadableDrops.of(directory, plan, log));
     }
 
     private RepairPlan withLosses(RepairPlan plan) throws IOException {
@@ -120,9 +133,9 @@ final class RepairInspection {
                 unsealed.add(segment);
             }
         }
-        List<LogPart> parts = LogParts.of(directory, manifest.sequenceCeiling(), unsealed);
-        if (parts.stream().anyMatch(part -> part.reason() != null)) {
-            for (LogPart part : parts) {
+        log = LogParts.of(directory, manifest.sequenceCeiling(), unsealed);
+        if (log.stream().anyMatch(part -> part.reason() != null)) {
+            for (LogPart part : log) {
                 damages.add(salvage(
                         directory,
                         manifest.sequenceCeiling(),

@@ -1,5 +1,6 @@
 package io.stave.engine.repair;
 
+import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
@@ -9,12 +10,14 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.Drops;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param damages the segments to replace, and what is salvaged from each
  * @param hints the intact segments whose hints are damaged
  * @param tables the file names of the unusable tables of the keydir image
+ * @param drops all drops that can be read, including those that have ended. Complete only if data is lost
  * @param rebuild null unless the MANIFEST is rebuilt
  * @param unconfirmed the values that are kept, although a delete that no file has may have followed them
  * @param losses the keys whose values are gone. The caller deletes those with a missing blob once the store opens
@@ -35,13 +39,23 @@ public record RepairPlan(
         List<Damage> damages,
         List<ListedSegment> hints,
         List<String> tables,
+        Drops drops,
         @Nullable Rebuild rebuild,
         List<KeyRecord> unconfirmed,
         Losses losses,
         List<String> mayHaveHeldDrops) {
 
     RepairPlan(Manifest manifest, List<Damage> damages, List<ListedSegment> hints, List<String> tables) {
-        this(manifest, List.copyOf(damages), List.copyOf(hints), tables, null, List.of(), Losses.NONE, List.of());
+        this(
+                manifest,
+                List.copyOf(damages),
+                List.copyOf(hints),
+                tables,
+                Drops.of(manifest.unfinishedDrops(), 0),
+                null,
+                List.of(),
+                Losses.NONE,
+                List.of());
     }
 
     /** Whether there is nothing to repair. */
@@ -59,19 +73,24 @@ public record RepairPlan(
 
     RepairPlan withDamages(List<Damage> all) {
         return new RepairPlan(
-                manifest, List.copyOf(all), hints, tables, rebuild, unconfirmed, losses, mayHaveHeldDrops);
+                manifest, List.copyOf(all), hints, tables, drops, rebuild, unconfirmed, losses, mayHaveHeldDrops);
     }
 
     RepairPlan with(@Nullable Rebuild newManifest, List<KeyRecord> values) {
-        return new RepairPlan(manifest, damages, hints, tables, newManifest, values, losses, mayHaveHeldDrops);
+        return new RepairPlan(manifest, damages, hints, tables, drops, newManifest, values, losses, mayHaveHeldDrops);
     }
 
     RepairPlan with(Losses found) {
-        return new RepairPlan(manifest, damages, hints, tables, rebuild, unconfirmed, found, mayHaveHeldDrops);
+        return new RepairPlan(manifest, damages, hints, tables, drops, rebuild, unconfirmed, found, mayHaveHeldDrops);
+    }
+
+    RepairPlan with(Drops readable) {
+        return new RepairPlan(
+                manifest, damages, hints, tables, readable, rebuild, unconfirmed, losses, mayHaveHeldDrops);
     }
 
     RepairPlan withLostDrops(List<String> segments) {
-        return new RepairPlan(manifest, damages, hints, tables, rebuild, unconfirmed, losses, segments);
+        return new RepairPlan(manifest, damages, hints, tables, drops, rebuild, unconfirmed, losses, segments);
     }
 
     /** Whether records may be lost that no hint names, and that therefore get no tombstone in their place. */
@@ -114,31 +133,21 @@ public record RepairPlan(
         }
     }
 
-    /**
-     * Returns the drops that the MANIFEST lists, and those that begin in the segments to be replaced.
-     *
-     * @param withLog whether to add those of an intact log, which the next open finds
-     */
-    Drops drops(StoreDirectory directory, boolean withLog) throws IOException {
-        Map<Long, Drop> found = new TreeMap<>();
-        manifest.unfinishedDrops().forEach(drop -> found.put(drop.sequence(), drop));
-        for (ListedSegment segment : manifest.drops() == null ? List.<ListedSegment>of() : manifest.segments()) {
-            Damage damage = damages.stream()
-                    .filter(one -> one.segment().id() == segment.id())
-                    .findAny()
-                    .orElse(null);
-            if ((damage != null || (withLog && !segment.isSealed()))
-                    && directory.exists(SegmentNames.segment(segment.id()))) {
-                Salvage salvage = new Salvage(
-                        directory,
-                        manifest.sequenceCeiling(),
-                        segment,
-                        damage == null ? Salvage.WHOLE_FILE : damage.end());
-                salvage.walk(record -> {});
-                salvage.drops().forEach(drop -> found.putIfAbsent(drop.sequence(), drop));
-            }
-        }
-        return Drops.of(List.copyOf(found.values()), 0);
+    /** The drops that the new MANIFEST lists: those of the old one, and those that begin in replaced segments. */
+    Drops unfinishedDrops() {
+        Set<Drop> listed = new HashSet<>(manifest.unfinishedDrops());
+        Set<Long> replaced =
+                damages.stream().map(damage -> damage.segment().id()).collect(Collectors.toSet());
+        return Drops.of(
+                drops.list().stream()
+                        .filter(drop -> listed.contains(drop) || replaced.contains(drop.segmentId()))
+                        .toList(),
+                0);
+    }
+
+    /** Whether a lost record is a put that had been dropped, so that no value is lost with it. */
+    public boolean wasDropped(Damage.LostRecord record) {
+        return !record.tombstone() && drops.hide(KeyBytes.of(record.key()), record.version());
     }
 
     List<KeyRecord> undecided() {
@@ -174,6 +183,7 @@ public record RepairPlan(
                         .filter(segment -> later.segment(segment.id()).isPresent())
                         .toList(),
                 tables,
+                drops,
                 null,
                 confirmed.isEmpty() ? List.of() : unconfirmed,
                 losses,
