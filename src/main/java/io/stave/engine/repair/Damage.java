@@ -35,6 +35,9 @@ public record Damage(
     /** The reason given for an intact unsealed segment when another one is damaged. */
     static final String COLLATERAL = "it is intact, but is rewritten along with a damaged segment";
 
+    /** The reason given for an intact unsealed segment when the log must not end any drop. */
+    static final String WITH_DROPS = "it is intact, but is rewritten so that drops are finished again";
+
     private static final String SUPPLIER = "it is not part of the store, but has records that replace lost ones";
 
     static Damage supplier(ListedSegment spare, long records) {
@@ -44,6 +47,11 @@ public record Damage(
 
     boolean isSupplier() {
         return reason.equals(SUPPLIER);
+    }
+
+    /** Whether the segment is included only because another one has lost records. */
+    boolean isDependent() {
+        return isSupplier() || reason.equals(WITH_DROPS);
     }
 
     /** Whether the segment is included only because another one is damaged. */

@@ -42,6 +42,21 @@ final class ReadableDrops {
         return Drops.of(List.copyOf(found.bySequence.values()), 0);
     }
 
+    /**
+     * Adds the drops of spare segments, which may hide the puts that other spares supply. An unsealed one may end in
+     * writes that the store has never had.
+     */
+    static Drops withSpares(StoreDirectory directory, RepairPlan plan, List<FoundSegment> spares) throws IOException {
+        ReadableDrops found = new ReadableDrops(directory, plan.manifest().sequenceCeiling());
+        plan.drops().list().forEach(found::add);
+        for (FoundSegment spare : spares) {
+            if (spare.isSealed() && plan.manifest().drops() != null) {
+                found.read(spare.unsealed(), spare.length());
+            }
+        }
+        return Drops.of(List.copyOf(found.bySequence.values()), 0);
+    }
+
     private void add(Drop drop) {
         bySequence.putIfAbsent(drop.sequence(), drop);
     }

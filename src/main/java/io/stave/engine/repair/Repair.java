@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  * its key resurfaces (I6). Without a hint file, an older value may.
  *
  * <p>The new segments omit what drops hide, since they are not in the order of the log. Drops that lose their home get
- * a new one (I18).
+ * a new one (I18), and those whose tombstones may be lost are finished again.
  */
 public final class Repair {
 

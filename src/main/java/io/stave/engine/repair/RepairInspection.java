@@ -135,15 +135,32 @@ final class RepairInspection {
         }
         log = LogParts.of(directory, manifest.sequenceCeiling(), unsealed);
         if (log.stream().anyMatch(part -> part.reason() != null)) {
-            for (LogPart part : log) {
-                damages.add(salvage(
-                        directory,
-                        manifest.sequenceCeiling(),
-                        part.segment(),
-                        part.end(),
-                        part.reason() == null ? Damage.COLLATERAL : part.reason()));
+            rewriteLog(Damage.COLLATERAL);
+        } else if (damages.stream().anyMatch(damage -> damage.records() == null) && logHasDrops()) {
+            rewriteLog(Damage.WITH_DROPS); // the next open would otherwise find their ends
+        }
+    }
+
+    private void rewriteLog(String ifIntact) throws IOException {
+        for (LogPart part : log) {
+            String reason = part.reason() == null ? ifIntact : part.reason();
+            damages.add(salvage(directory, manifest.sequenceCeiling(), part.segment(), part.end(), reason));
+        }
+    }
+
+    private boolean logHasDrops() throws IOException {
+        for (LogPart part : manifest.drops() == null ? List.<LogPart>of() : log) {
+            Salvage salvage = new Salvage(directory, manifest.sequenceCeiling(), part.segment(), part.end());
+            try {
+                salvage.walk(record -> {});
+            } catch (NoSuchFileException e) {
+                continue; // a writer has deleted it during a dry run
+            }
+            if (salvage.lastDropSequence() > 0) {
+                return true;
             }
         }
+        return false;
     }
 
     /** Returns a description of the damage in a sealed segment, or null if it is intact. */

@@ -133,14 +133,22 @@ public record RepairPlan(
         }
     }
 
-    /** The drops that the new MANIFEST lists: those of the old one, and those that begin in replaced segments. */
+    /**
+     * The drops that the new MANIFEST lists. Those that have ended begin again if their tombstones may be lost, or a
+     * newer put that made one unnecessary. A log that stays keeps its own, which the next open finds.
+     */
     Drops unfinishedDrops() {
+        if (rebuild != null || hasUnnamedLoss()) {
+            return drops;
+        }
         Set<Drop> listed = new HashSet<>(manifest.unfinishedDrops());
-        Set<Long> replaced =
-                damages.stream().map(damage -> damage.segment().id()).collect(Collectors.toSet());
+        Set<Long> replacedLog = damages.stream()
+                .filter(damage -> !damage.segment().isSealed() && !damage.isSupplier())
+                .map(damage -> damage.segment().id())
+                .collect(Collectors.toSet());
         return Drops.of(
                 drops.list().stream()
-                        .filter(drop -> listed.contains(drop) || replaced.contains(drop.segmentId()))
+                        .filter(drop -> listed.contains(drop) || replacedLog.contains(drop.segmentId()))
                         .toList(),
                 0);
     }
@@ -171,14 +179,15 @@ public record RepairPlan(
                         .filter(now -> now.isSealed() == damage.segment().isSealed())
                         .isPresent())
                 .toList();
-        boolean unsealed = listed.stream().anyMatch(damage -> !damage.segment().isSealed() && !damage.isCollateral());
+        boolean unsealed = listed.stream()
+                .anyMatch(damage -> !damage.segment().isSealed() && !damage.isCollateral() && !damage.isDependent());
         List<Damage> confirmed = listed.stream()
-                .filter(damage -> !damage.isSupplier() && (unsealed || !damage.isCollateral()))
+                .filter(damage -> !damage.isDependent() && (unsealed || !damage.isCollateral()))
                 .toList();
-        Stream<Damage> suppliers = damages.stream().filter(damage -> damage.isSupplier() && !confirmed.isEmpty());
+        Stream<Damage> dependents = damages.stream().filter(damage -> damage.isDependent() && !confirmed.isEmpty());
         return new RepairPlan(
                 manifest,
-                Stream.concat(confirmed.stream(), suppliers).toList(),
+                Stream.concat(confirmed.stream(), dependents).toList(),
                 hints.stream()
                         .filter(segment -> later.segment(segment.id()).isPresent())
                         .toList(),

@@ -46,7 +46,7 @@ final class Salvage {
         return kept;
     }
 
-    /** The drops that begin among them. A repair ignores their ends, since it may lose their tombstones. */
+    /** The drops that begin among them, whether or not they have ended. */
     List<Drop> drops() {
         return List.copyOf(drops);
     }

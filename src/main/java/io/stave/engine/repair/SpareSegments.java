@@ -79,7 +79,7 @@ final class SpareSegments {
         damages.replaceAll(
                 damage -> damage.withRecords(lost -> lost.tombstone() || !supply.present.contains(lost.version())));
         damages.addAll(suppliers);
-        return plan.withDamages(damages);
+        return plan.withDamages(damages).with(ReadableDrops.withSpares(directory, plan, spares));
     }
 
     private static long unnamedLoss(RepairPlan plan, Manifest expected) {
