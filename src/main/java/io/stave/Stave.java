@@ -111,6 +111,7 @@ public interface Stave extends StaveReader {
      * @throws StoreLockedException if the store is already open, in this process or another
      * @throws CorruptionException if a file known to be durable is corrupt or missing; nothing was changed
      * @throws FormatVersionException if a newer release of Stave wrote the store; nothing was changed
+     * @throws ForeignStoreException if {@code directory} holds a RocksDB or LevelDB database; nothing was changed
      * @throws StoreFullException if there is no space for a new segment
      * @throws StoreIOException if there is no store and {@link Options#createIfMissing()} is false, {@code directory}
      *     is not a directory, or files cannot be read or written
@@ -135,6 +136,7 @@ public interface Stave extends StaveReader {
      * @return the store, which the caller must close
      * @throws CorruptionException if a file known to be durable is corrupt or missing
      * @throws FormatVersionException if a newer release of Stave wrote the store
+     * @throws ForeignStoreException if {@code directory} holds a RocksDB or LevelDB database
      * @throws StoreIOException if there is no store, {@code directory} is not a directory, files cannot be read, memory
      *     cannot be allocated, or merges kept replacing segments while they were being opened
      */
@@ -975,6 +977,7 @@ public interface Stave extends StaveReader {
      * @return the contents of the checkpoint and the work done
      * @throws IllegalArgumentException if the directory holds a different store, a store that has been written to, or a
      *     checkpoint from which this store's history has diverged
+     * @throws ForeignStoreException if {@code directory} holds a RocksDB or LevelDB database; nothing was changed
      * @throws StoreLockedException if {@code directory} is open for writing
      * @throws StoreFullException if the destination runs out of space; the files written so far are deleted
      * @throws StoreIOException if a file cannot be read or written. Failures in the destination never affect this store
@@ -1038,6 +1041,7 @@ public interface Stave extends StaveReader {
      * @return what was copied
      * @throws IllegalArgumentException if {@code directory} holds a store, or {@code checkpoint} is a store that was
      *     not closed
+     * @throws ForeignStoreException if {@code directory} holds a RocksDB or LevelDB database; nothing was changed
      * @throws StoreLockedException if {@code directory} is open for writing
      * @throws CorruptionException if the checkpoint fails verification; nothing was written
      * @throws StoreFullException if the destination runs out of space; the files written so far are deleted

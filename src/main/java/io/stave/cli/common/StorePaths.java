@@ -1,7 +1,11 @@
 package io.stave.cli.common;
 
+import io.stave.ForeignStoreException;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.DesktopFiles;
+import io.stave.engine.io.ReadOnlyDirectory;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileVisitOption;
@@ -53,12 +57,26 @@ public final class StorePaths {
 
     /** Explains why a directory is not a store, and names the stores inside it if it belongs to a server. */
     public static String notAStore(Path directory) {
+        try {
+            checkNotForeign(directory);
+        } catch (ForeignStoreException e) {
+            return String.valueOf(e.getMessage());
+        }
         List<String> stores = serverStores(directory);
         if (stores.isEmpty()) {
             return directory + " is not a store: it has no MANIFEST and no segments";
         }
         return directory + " is the data directory of a server, not a store; its "
                 + (stores.size() == 1 ? "store is " : "stores are ") + String.join(", ", stores);
+    }
+
+    /** Throws {@link ForeignStoreException} if the path is the directory of a RocksDB or LevelDB database. */
+    public static void checkNotForeign(Path path) {
+        try (StoreDirectory directory = ReadOnlyDirectory.open(path)) {
+            StoreFiles.checkNotForeign(directory);
+        } catch (IOException e) {
+            // The caller creates the directory, or reports why it cannot be used.
+        }
     }
 
     private static List<String> serverStores(Path directory) {

@@ -1,6 +1,7 @@
 package io.stave.engine.segments;
 
 import io.stave.CorruptionException;
+import io.stave.ForeignStoreException;
 import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.SegmentNames;
@@ -38,15 +39,37 @@ public final class StoreFiles {
     private static final Pattern TEMPORARY =
             Pattern.compile("([0-9a-f]{16}\\.(seg|hint|blob)|keydir-[0-9a-f]{2}\\.table|memory-.*)\\.tmp");
 
+    private static final Pattern FOREIGN_MANIFEST = Pattern.compile("MANIFEST-[0-9]+");
+
     private StoreFiles() {}
+
+    /**
+     * Checks that a directory does not belong to RocksDB or LevelDB. A store that already shares one with them is
+     * accepted, even if it has lost its MANIFEST.
+     *
+     * @throws ForeignStoreException if it has their files, and none of a store
+     */
+    public static void checkNotForeign(StoreDirectory directory) throws IOException {
+        if (!directory.exists("CURRENT") || directory.exists(ManifestFile.NAME)) {
+            return;
+        }
+        List<String> names = directory.list();
+        for (String name : names) {
+            if (FOREIGN_MANIFEST.matcher(name).matches() && names.stream().noneMatch(StoreFiles::isData)) {
+                throw new ForeignStoreException(directory.path(), name);
+            }
+        }
+    }
 
     /**
      * Checks that a directory without a MANIFEST holds no data files. If it does, a store has lost its MANIFEST, and
      * creating a new one would hide the data. Nor may an interrupted checkpoint pass for an empty store.
      *
      * @throws CorruptionException if there are data files, or the marker of a checkpoint
+     * @throws ForeignStoreException if it holds another kind of database
      */
     public static void checkNoDataFiles(StoreDirectory directory) throws IOException {
+        checkNotForeign(directory);
         List<String> names = directory.list();
         for (String name : names) {
             if (isData(name) || BlobNames.parseBlob(name).isPresent() || name.equals(CHECKPOINT)) {

@@ -68,8 +68,11 @@ public final class StoreLock implements Closeable {
      * Acquires the lock.
      *
      * @throws StoreLockedException if this or another process already holds it
+     * @throws io.stave.ForeignStoreException if the directory belongs to RocksDB or LevelDB
      */
     public static StoreLock acquire(StoreDirectory directory) throws IOException {
+        // First, because they have a LOCK too. Closing it would release the lock of a database in this process.
+        StoreFiles.checkNotForeign(directory);
         Properties owner = readOwner(directory);
         if (isHeldByAnotherLivingProcess(directory, owner)) {
             throw refused(directory, owner);

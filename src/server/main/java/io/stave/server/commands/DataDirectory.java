@@ -1,6 +1,7 @@
 package io.stave.server.commands;
 
 import io.stave.cli.common.CommandException;
+import io.stave.cli.common.StorePaths;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.engine.io.DesktopFiles;
 import io.stave.server.backup.BackupRestorer;
@@ -46,6 +47,9 @@ final class DataDirectory {
      * @return whether it will start with a new, empty store
      */
     static boolean prepare(Path data, boolean joins) throws IOException {
+        if (!Files.exists(data.resolve(PRIVATE.get(0))) && !NodeDirectory.isNode(data)) {
+            StorePaths.checkNotForeign(data);
+        }
         create(data);
         if (joins
                 || NodeDirectory.isNode(data)

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.ForeignStoreException;
 import io.stave.cli.common.CommandException;
 import io.stave.server.lifecycle.Server;
 import io.stave.server.lifecycle.TestServer;
@@ -37,6 +38,14 @@ class DataDirectoryTest {
         assertFalse(DataDirectory.prepare(directory, false), "the store already exists");
         DataDirectory.removeIfEmpty(directory);
         assertTrue(Files.exists(directory.resolve("store/MANIFEST")));
+    }
+
+    @Test
+    void directoryOfRocksDbIsRejected() throws IOException {
+        Files.writeString(directory.resolve("CURRENT"), "MANIFEST-000005\n");
+        Files.createFile(directory.resolve("MANIFEST-000005"));
+        assertThrows(ForeignStoreException.class, () -> DataDirectory.prepare(directory, false));
+        assertFalse(Files.exists(directory.resolve("store")));
     }
 
     @Test
