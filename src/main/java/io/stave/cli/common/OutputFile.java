@@ -2,6 +2,7 @@ package io.stave.cli.common;
 
 import io.stave.cli.terminal.ExitCode;
 import io.stave.engine.io.DurableFiles;
+import io.stave.engine.segments.StoreFiles;
 import java.io.Closeable;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -38,9 +39,6 @@ public final class OutputFile implements Closeable {
     private static final Pattern DESCRIPTORS = Pattern.compile("/dev/fd|/proc/.+/fd");
 
     private static final Pattern STANDARD_OUTPUT = Pattern.compile("/dev/stdout|(/dev|/proc/self)/fd/1");
-
-    private static final Pattern STORE_FILE = Pattern.compile(
-            "MANIFEST|MERGED|CHECKPOINT|RESERVE|STATS|BACKLOG|LOCK|OWNER|.+\\.(seg|blob|upload|hint|table)");
 
     private final Path target;
     private final @Nullable Path temporary;
@@ -100,7 +98,7 @@ public final class OutputFile implements Closeable {
 
     private static boolean isOfAStore(Path file) throws IOException {
         Path directory = file.toAbsolutePath().resolveSibling(".");
-        return STORE_FILE.matcher(String.valueOf(file.getFileName())).matches()
+        return StoreFiles.kindOf(String.valueOf(file.getFileName())) != null
                 && Files.isReadable(directory)
                 && StorePaths.isStore(directory);
     }

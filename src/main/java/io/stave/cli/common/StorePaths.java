@@ -40,8 +40,8 @@ public final class StorePaths {
 
     /** Whether the path is a file that is named like a segment or a hint. */
     public static boolean isStoreFile(Path path) {
-        Path name = path.getFileName();
-        return name != null && name.toString().matches("[0-9a-f]{16}\\.(seg|hint)") && Files.isRegularFile(path);
+        StoreFiles.Kind kind = StoreFiles.kindOf(String.valueOf(path.getFileName()));
+        return (kind == StoreFiles.Kind.SEGMENT || kind == StoreFiles.Kind.HINT) && Files.isRegularFile(path);
     }
 
     /** Whether the path is a file that is not part of a store, such as a hint copied from another machine. */

@@ -3,6 +3,7 @@ package io.stave.cli.inspect;
 import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.cli.common.Json;
+import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
@@ -28,7 +29,7 @@ public final class FlatStats {
     public static @Nullable Map<String, Object> read(Path store) throws IOException {
         List<String> lines;
         try {
-            lines = Files.readAllLines(store.resolve("STATS"));
+            lines = Files.readAllLines(store.resolve(StoreFiles.STATS));
         } catch (NoSuchFileException e) {
             return null;
         }

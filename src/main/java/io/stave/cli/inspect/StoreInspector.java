@@ -12,17 +12,16 @@ import io.stave.StoredRecord;
 import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.terminal.ProgressReporter;
 import io.stave.engine.ReadOnlyEngine;
-import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.hint.HintReader;
-import io.stave.engine.format.image.TableFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.merge.MergePicker;
 import io.stave.engine.segments.SegmentHint;
+import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -401,14 +400,14 @@ public final class StoreInspector {
         try (var names = Files.newDirectoryStream(store)) {
             for (Path file : names) {
                 long bytes = length(file);
-                String name = String.valueOf(file.getFileName());
-                if (SegmentNames.parse(name).isPresent()) {
+                StoreFiles.Kind kind = StoreFiles.kindOf(String.valueOf(file.getFileName()));
+                if (kind == StoreFiles.Kind.SEGMENT) {
                     segments += bytes;
-                } else if (name.endsWith(HintFile.SUFFIX)) {
+                } else if (kind == StoreFiles.Kind.HINT) {
                     hints += bytes;
-                } else if (TableFile.isName(name)) {
+                } else if (kind == StoreFiles.Kind.TABLE) {
                     image += bytes;
-                } else if (BlobNames.parseBlob(name).isPresent()) {
+                } else if (kind == StoreFiles.Kind.BLOB) {
                     blobs += bytes;
                 } else {
                     others += bytes;

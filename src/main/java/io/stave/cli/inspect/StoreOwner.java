@@ -2,6 +2,7 @@ package io.stave.cli.inspect;
 
 import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Files;
@@ -23,13 +24,13 @@ public final class StoreOwner {
      */
     public static boolean hasWriter(Path store) throws IOException {
         try (StoreDirectory directory = ReadOnlyDirectory.open(store)) {
-            return directory.isLocked("LOCK");
+            return directory.isLocked(StoreFiles.LOCK);
         }
     }
 
     /** Returns the writer, or null if there is none or it cannot be identified. */
     public static StoreFindings.@Nullable Writer of(Path store) {
-        try (Reader reader = Files.newBufferedReader(store.resolve("OWNER"))) {
+        try (Reader reader = Files.newBufferedReader(store.resolve(StoreFiles.OWNER))) {
             Properties owner = new Properties();
             owner.load(reader);
             long pid = Long.parseLong(owner.getProperty("pid", ""));

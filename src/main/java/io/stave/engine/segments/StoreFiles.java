@@ -9,9 +9,14 @@ import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
-/** Classifies the file names in a store directory, to decide which unlisted files may be deleted. */
+/** The one list of the names in a store's directory, and which unlisted files may be deleted. */
 public final class StoreFiles {
+
+    public static final String LOCK = "LOCK";
+    public static final String OWNER = "OWNER";
+    public static final String STATS = "STATS";
 
     /**
      * An empty marker file that identifies a checkpoint. With a MANIFEST, the checkpoint is complete and has never been
@@ -35,13 +40,51 @@ public final class StoreFiles {
     public static final String UNFINISHED_ADVICE = "This is a checkpoint that was interrupted, so it lacks data and a"
             + " repair cannot complete it. Take the checkpoint again, or use an earlier one.";
 
-    private static final Pattern HINT = Pattern.compile("[0-9a-f]{16}\\.hint");
-    private static final Pattern TEMPORARY =
+    /** Every file that a store may create, replace or delete is of one of these kinds. */
+    public enum Kind {
+        SEGMENT("[0-9a-f]{16}\\.seg"),
+        HINT("[0-9a-f]{16}\\.hint"),
+        BLOB("[0-9a-f]{16}\\.blob"),
+        UPLOAD("[0-9a-f]{16}\\.upload"),
+        /** A table of the keydir image. */
+        TABLE("keydir-..\\.table"),
+        /** Describes the store, and outlives the process. */
+        METADATA(ManifestFile.NAME, MergedFile.NAME, CHECKPOINT, "SUMMARY", "BACKLOG"),
+        /** Each writer creates its own, so a copy of the store does not need it. */
+        PROCESS(LOCK, OWNER, STATS, "RESERVE"),
+        /** No store reads it. */
+        UNUSED(OLD_KEYDIR, QUARANTINE),
+        /** Also the name of any other kind with this suffix. */
+        TEMPORARY("(memory|deleted)-.*\\.tmp");
+
+        private final Pattern names;
+
+        Kind(String... patterns) {
+            this.names = Pattern.compile(String.join("|", patterns));
+        }
+    }
+
+    private static final String TEMPORARY_SUFFIX = ".tmp";
+
+    /** The temporary files that only a crash leaves behind. */
+    private static final Pattern LEFTOVER =
             Pattern.compile("([0-9a-f]{16}\\.(seg|hint|blob)|keydir-[0-9a-f]{2}\\.table|memory-.*)\\.tmp");
 
     private static final Pattern FOREIGN_MANIFEST = Pattern.compile("MANIFEST-[0-9]+");
 
     private StoreFiles() {}
+
+    /** Returns the kind of a name, or null if a store leaves such a file alone. */
+    public static @Nullable Kind kindOf(String name) {
+        for (Kind kind : Kind.values()) {
+            if (kind.names.matcher(name).matches()) {
+                return kind;
+            }
+        }
+        boolean temporary = name.endsWith(TEMPORARY_SUFFIX)
+                && kindOf(name.substring(0, name.length() - TEMPORARY_SUFFIX.length())) != null;
+        return temporary ? Kind.TEMPORARY : null;
+    }
 
     /**
      * Checks that a directory does not belong to RocksDB or LevelDB. A store that already shares one with them is
@@ -93,7 +136,8 @@ public final class StoreFiles {
 
     /** Whether this is the name of a segment or a hint. */
     static boolean isData(String name) {
-        return SegmentNames.parse(name).isPresent() || HINT.matcher(name).matches();
+        return SegmentNames.parse(name).isPresent()
+                || Kind.HINT.names.matcher(name).matches();
     }
 
     /**
@@ -102,11 +146,11 @@ public final class StoreFiles {
      */
     public static boolean isOurs(String name) {
         return isData(name)
-                || name.equals("MANIFEST.tmp")
+                || name.equals(ManifestFile.TEMPORARY_NAME)
                 || name.equals(MergedFile.TEMPORARY_NAME)
                 || name.equals(CHECKPOINT_UPDATE)
                 || name.equals(OLD_KEYDIR)
                 || name.equals(CHECKPOINT)
-                || TEMPORARY.matcher(name).matches();
+                || LEFTOVER.matcher(name).matches();
     }
 }

@@ -1,5 +1,8 @@
 package io.stave.engine.segments;
 
+import static io.stave.engine.segments.StoreFiles.LOCK;
+import static io.stave.engine.segments.StoreFiles.OWNER;
+
 import io.stave.CorruptionException;
 import io.stave.FormatVersionException;
 import io.stave.StoreLockedException;
@@ -35,8 +38,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoreLock implements Closeable {
 
-    private static final String LOCK = "LOCK";
-    private static final String OWNER = "OWNER";
     private static final int MAX_OWNER_LENGTH = 4096;
 
     /** Overwrites the start of {@code OWNER} so that it no longer names a process. */

@@ -5,6 +5,7 @@ import io.stave.engine.common.StoreLog;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
+import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -19,9 +20,9 @@ import java.util.function.Supplier;
  */
 public final class StatsFile {
 
-    static final String NAME = "STATS";
+    static final String NAME = StoreFiles.STATS;
 
-    private static final String TEMPORARY_NAME = "STATS.tmp";
+    private static final String TEMPORARY_NAME = NAME + ".tmp";
 
     /** Writing uses at most 1/N of a thread's time, so a store with very many segments updates the file less often. */
     private static final long SHARE = 50;

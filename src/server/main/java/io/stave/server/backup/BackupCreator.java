@@ -1,6 +1,7 @@
 package io.stave.server.backup;
 
 import io.stave.engine.io.DesktopFiles;
+import io.stave.engine.segments.StoreFiles;
 import io.stave.server.backup.BackupException.Reason;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -9,6 +10,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,11 +37,9 @@ public final class BackupCreator {
     private static final String STORE = "store/";
     private static final String TOKENS = "tokens";
 
-    /** These belong to the process that has the store open. */
-    private static final Set<String> EXCLUDED_FILES = Set.of("LOCK", "OWNER");
-
-    /** The keydir image: a cache that grows with all keys and is rewritten often. An open rebuilds it. */
-    private static final String IMAGE_PREFIX = "keydir";
+    /** The keydir image is a cache that grows with all keys and is rewritten often. An open rebuilds it. */
+    private static final Set<StoreFiles.Kind> EXCLUDED_FILES =
+            EnumSet.of(StoreFiles.Kind.PROCESS, StoreFiles.Kind.TEMPORARY, StoreFiles.Kind.TABLE);
 
     private static final int ATTEMPTS = 10;
 
@@ -108,8 +108,7 @@ public final class BackupCreator {
             throw e.getCause();
         }
         for (Path file : all) {
-            String name = file.getFileName().toString();
-            if (!EXCLUDED_FILES.contains(name) && !name.endsWith(".tmp") && !name.startsWith(IMAGE_PREFIX)) {
+            if (!EXCLUDED_FILES.contains(StoreFiles.kindOf(file.getFileName().toString()))) {
                 String path = store.relativize(file).toString().replace('\\', '/');
                 files.put(StoredFile.of(directory + path, file), file);
             }
