@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.function.LongPredicate;
 
 /**
  * The implementation of {@link ReadOnlyStave}. It delegates to {@link SecondaryStore} and translates I/O exceptions.
@@ -111,6 +112,20 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
             store.walk(visitor);
         } catch (IOException e) {
             throw failed("walking over", path, e);
+        }
+    }
+
+    /** Like {@link #stats}, but expired and dropped keys are garbage. All commands take their numbers from here. */
+    public Stats visibleStats() {
+        return visibleStats(id -> true);
+    }
+
+    /** The same, but correct only for the segments with the selected ids. */
+    public Stats visibleStats(LongPredicate segments) {
+        try {
+            return store.visibleStats(segments);
+        } catch (IOException e) {
+            throw failed("inspecting", path, e);
         }
     }
 

@@ -103,7 +103,7 @@ public final class StoreInspector {
             StoreView view, BlobsInspector blobs, ReadOnlyStave opened, StoreFindings.Recovery recovery)
             throws IOException {
         Instant now = Instant.now();
-        Stats stats = opened.stats();
+        Stats stats = ((ReadOnlyEngine) opened).visibleStats();
         EntryCollector entries = null;
         if (!quick) {
             progress.begin("reading every record");
@@ -112,14 +112,8 @@ public final class StoreInspector {
         }
         List<DropFindings> drops =
                 DropFindings.of(((ReadOnlyEngine) opened).drops().list(), form);
-        List<StoreFindings.Segment> segments = new ArrayList<>();
-        for (SegmentStats segment : stats.segments()) {
-            long expired = entries == null ? 0 : entries.expiredBytes.getOrDefault(segment.id(), 0L);
-            long dropped = entries == null || drops == null || isDamaged(segment)
-                    ? 0
-                    : segment.liveBytes() - expired - entries.liveBytes.getOrDefault(segment.id(), 0L);
-            segments.add(segment(segment, expired, dropped, view));
-        }
+        List<StoreFindings.Segment> segments =
+                stats.segments().stream().map(segment -> segment(segment, view)).toList();
         verifyHints(view, recovery.report());
         ImageFindings image = ImageFindings.find(view.directory(), anomalies);
         return new StoreFindings(
@@ -128,7 +122,7 @@ public final class StoreInspector {
                 view.manifest().storeId().toString(),
                 view.manifest().generation(),
                 StoreOwner.of(store),
-                stats.keys(),
+                opened.stats().keys(),
                 stats.lastVersion(),
                 files(),
                 space(segments),
@@ -186,8 +180,6 @@ public final class StoreInspector {
         private final BlobsInspector blobs;
         private final StoreDirectory directory;
         private final Map<Long, Instant> written = new HashMap<>();
-        private final Map<Long, Long> expiredBytes = new HashMap<>();
-        private final Map<Long, Long> liveBytes = new HashMap<>();
         private final RecordHistogram keyLengths = RecordHistogram.ofLengths();
         private final RecordHistogram valueLengths = RecordHistogram.ofLengths();
         private final RecordHistogram ages = ofTimes();
@@ -218,7 +210,6 @@ public final class StoreInspector {
                 live(record);
             } else if (fate == StoredRecord.Fate.EXPIRED) {
                 expired++;
-                expiredBytes.merge(record.segmentId(), (long) record.length(), Long::sum);
             }
             if (record.inBlob()) {
                 blobs.record(record, fate);
@@ -228,7 +219,6 @@ public final class StoreInspector {
         private void live(StoredRecord record) {
             int length = record.length();
             live++;
-            liveBytes.merge(record.segmentId(), (long) length, Long::sum);
             keyLengths.add(record.keyLength(), length);
             valueLengths.add(record.valueLength(), length);
             Instant since = written.computeIfAbsent(record.segmentId(), StoreInspector.this::written);
@@ -295,15 +285,15 @@ public final class StoreInspector {
                 .toList();
     }
 
-    private StoreFindings.Segment segment(SegmentStats stats, long expired, long dropped, StoreView view) {
+    private StoreFindings.Segment segment(SegmentStats stats, StoreView view) {
         return new StoreFindings.Segment(
                 stats.id(),
                 stats.fileName(),
                 stats.state().name().toLowerCase(Locale.ROOT),
                 stats.length(),
-                stats.liveBytes() - expired - dropped,
-                stats.deadBytes() + expired + dropped,
-                stats.expiredBytes() + expired,
+                stats.liveBytes(),
+                stats.deadBytes(),
+                stats.expiredBytes(),
                 stats.tombstoneBytes(),
                 isDamaged(stats),
                 written(stats.id()),

@@ -43,6 +43,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.LongPredicate;
 
 /**
  * A read-only store that follows a live writer, like a RocksDB secondary instance. It exposes a succession of
@@ -457,6 +458,20 @@ public final class SecondaryStore {
         ensureOpen();
         firstLoad.await();
         return peekStats();
+    }
+
+    /** See {@link VisibleStats}. {@code selected} takes the ids of the segments to examine. */
+    public Stats visibleStats(LongPredicate selected) throws IOException {
+        refreshLock.lock();
+        try {
+            Stats counted = stats();
+            if (halfRefreshed) {
+                throw new IOException("the last refresh did not complete; refresh again");
+            }
+            return new VisibleStats(hash, clock, reads).correct(counted, selected, !refreshed);
+        } finally {
+            refreshLock.unlock();
+        }
     }
 
     public Stats peekStats() {

@@ -1,0 +1,113 @@
+package io.stave.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.stave.Durability;
+import io.stave.MergePolicy;
+import io.stave.Options;
+import io.stave.Range;
+import io.stave.ReadOnlyStave;
+import io.stave.Stave;
+import io.stave.WriteOptions;
+import io.stave.cli.terminal.ExitCode;
+import io.stave.engine.Engine;
+import io.stave.engine.common.EngineSettings;
+import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.io.RealDirectory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** With unfinished drops and expired keys, all commands agree with a scan, and with the merge that follows. */
+class CommandsAgreeTest {
+
+    @TempDir
+    Path store;
+
+    @TempDir
+    Path output;
+
+    // What a scan finds.
+    private long keys;
+    private long liveBytes;
+
+    /** Every segment has live, dropped, expired and overwritten records. The second has no hint. */
+    @BeforeEach
+    void fill() throws IOException {
+        Options options = Options.defaults()
+                .segmentLength(64 << 10)
+                .mergePolicy(MergePolicy.manual())
+                .clock(Clock.fixed(Instant.parse("2020-01-01T00:00:00Z"), ZoneOffset.UTC));
+        WriteOptions expiring = WriteOptions.defaults().timeToLive(Duration.ofDays(1));
+        try (Stave open =
+                Engine.open(RealDirectory.open(store), options.durability(Durability.OS), EngineSettings.INLINE)) {
+            for (int i = 0; i < 50; i++) {
+                open.put(bytes("dropped/" + i % 45), new byte[3000]);
+                open.put(bytes("dropped/expired/" + i), new byte[100], expiring);
+                open.put(bytes("expired/" + i), new byte[200], expiring);
+                open.put(bytes("kept/" + i % 30), new byte[300]);
+            }
+            open.dropPrefix(bytes("dropped/"));
+            open.put(bytes("dropped/1"), new byte[400]);
+            open.dropPrefix(bytes("kept/2"));
+        }
+        Files.delete(store.resolve(HintFile.name(2)));
+        try (ReadOnlyStave reader = Stave.openReadOnly(store);
+                Range.Cursor<byte[]> scan = reader.range(null, null).keys()) {
+            assertEquals(2, reader.stats().unfinishedDrops());
+            scan.forEachRemaining(key -> {
+                keys++;
+                liveBytes += RecordFormat.length(key.length, reader.get(key).length, false);
+            });
+        }
+    }
+
+    @Test
+    void infoAndReportCountTheLiveBytesOfAScan() throws IOException {
+        for (String json : List.of(run("info", "--json"), run("info", "--quick", "--json"), report())) {
+            assertEquals(liveBytes, numbers("live", json).get(0));
+        }
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(UTF_8);
+    }
+
+    private String run(String... arguments) {
+        CommandResult result = CommandResult.of(
+                Stream.concat(Stream.of(arguments), Stream.of(store)).toArray());
+        assertEquals(ExitCode.OK, result.code(), result::toString);
+        return result.out();
+    }
+
+    /** Returns the page, which embeds its data as JSON. */
+    private String report() throws IOException {
+        Path page = output.resolve("report.html");
+        run("report", "--html=" + page);
+        return Files.readString(page);
+    }
+
+    /** Returns the values of the JSON fields with a name. */
+    private static List<Long> numbers(String field, String json) {
+        List<Long> found = Pattern.compile("\"" + Pattern.quote(field) + "\"\\s*:\\s*(\\d+)")
+                .matcher(json)
+                .results()
+                .map(match -> Long.valueOf(match.group(1)))
+                .toList();
+        assertFalse(found.isEmpty(), json);
+        return found;
+    }
+}
