@@ -3,6 +3,7 @@ package io.stave.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
 import io.stave.MergePolicy;
@@ -84,6 +85,27 @@ class CommandsAgreeTest {
 
     private static byte[] bytes(String text) {
         return text.getBytes(UTF_8);
+    }
+
+    @Test
+    void everyCommandCountsTheKeysOfAScan() throws IOException {
+        String page = report();
+        for (String json : List.of(
+                run("info", "--json"),
+                run("info", "--quick", "--json"),
+                page,
+                run("stats", "--json"),
+                run("verify", "--json"))) {
+            assertEquals(keys, numbers("keys", json).get(0), json);
+        }
+        assertEquals(List.of(liveBytes), numbers("space.liveBytes", run("stats", "--json")));
+        assertTrue(page.contains("<b>" + keys + "</b><span>keys"), page);
+        for (String text : List.of(run("info"), run("info", "--quick"))) {
+            assertTrue(Pattern.compile("keys +" + keys + "\\b").matcher(text).find(), text);
+        }
+
+        Files.delete(store.resolve("MANIFEST"));
+        assertEquals(List.of(keys), numbers("keys", run("repair", "--json")));
     }
 
     private String run(String... arguments) {

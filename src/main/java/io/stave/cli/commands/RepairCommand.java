@@ -1,6 +1,7 @@
 package io.stave.cli.commands;
 
 import io.stave.Options;
+import io.stave.ReadOnlyStave;
 import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.cli.common.ByteEncoding;
@@ -14,6 +15,7 @@ import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
+import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.DesktopFiles;
@@ -143,18 +145,18 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
             return findings(plan, null);
         }
         // Opening the store proves that it can be opened, and seals the log, which then needs hints too.
-        long keys;
         try (Stave store = openForMaintenance(Options.defaults(), progress)) {
             for (KeyRecord put : plan.losses().blobs()) {
                 // Conditional, since the open may have truncated the record as part of a torn write.
                 long unused = store.delete(put.key(), put.version(), WriteOptions.defaults());
             }
-            keys = store.stats().keys();
         }
         try (HintRebuild hints = HintRebuild.open(store())) {
             hints.writeMissing();
         }
-        return findings(plan, keys);
+        try (ReadOnlyStave repaired = openReadOnly(progress)) {
+            return findings(plan, ((ReadOnlyEngine) repaired).visibleStats().keys());
+        }
     }
 
     /** Prints the plan to standard error before it is executed. */

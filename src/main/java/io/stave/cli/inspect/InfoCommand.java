@@ -101,7 +101,7 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
         StoreFindings.Entries entries = found.entries();
         printer.line(
                 "keys",
-                Units.count(entries == null ? found.keys() : entries.count())
+                Units.count(found.keys())
                         + (entries == null || entries.expired() == 0
                                 ? ""
                                 : ", and " + Units.count(entries.expired()) + " that have expired"));

@@ -6,6 +6,7 @@ import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
+import io.stave.engine.ReadOnlyEngine;
 import java.io.IOException;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -47,7 +48,7 @@ public final class StatsCommand extends ReportingCommand<StatsCommand.Metrics> {
             return new Metrics("writer", live);
         }
         try (ReadOnlyStave store = openReadOnly(progress)) {
-            return new Metrics("store", FlatStats.of(store.stats()));
+            return new Metrics("store", FlatStats.of(((ReadOnlyEngine) store).visibleStats()));
         }
     }
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param storeId the store's id
  * @param generation the MANIFEST generation
  * @param writer the process that has it open for writing, if known
- * @param keys the number of keys, including expired and dropped ones
+ * @param keys the number of keys that a scan finds
  * @param lastVersion the highest version
  * @param files disk usage by file type
  * @param space live and dead bytes in segments, as a merge would count them

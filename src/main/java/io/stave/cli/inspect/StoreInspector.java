@@ -122,7 +122,7 @@ public final class StoreInspector {
                 view.manifest().storeId().toString(),
                 view.manifest().generation(),
                 StoreOwner.of(store),
-                opened.stats().keys(),
+                stats.keys(),
                 stats.lastVersion(),
                 files(),
                 space(segments),

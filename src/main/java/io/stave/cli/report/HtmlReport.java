@@ -98,9 +98,8 @@ final class HtmlReport {
     }
 
     private void tiles() {
-        StoreFindings.Entries entries = found.entries();
         page.raw("<section class=\"tiles\">");
-        tile(Units.count(entries == null ? found.keys() : entries.count()), "keys");
+        tile(Units.count(found.keys()), "keys");
         long disk = found.files().total();
         long live = found.space().live()
                 + (found.blobs() == null
@@ -341,6 +340,13 @@ final class HtmlReport {
         page.raw("</tbody></table></section>");
     }
 
+    /** The keydir also holds the expired keys, and an unknown number of dropped ones. */
+    private String memoryPerKey() {
+        StoreFindings.Entries entries = found.entries();
+        long held = found.keys() + (entries == null ? 0 : entries.expired());
+        return found.drops() != null ? "" : ", " + Units.bytes(found.keydir().bytes() / Math.max(1, held)) + " per key";
+    }
+
     private void keydirAndOpen() {
         ImageFindings image = found.image();
         long load = Math.round(1000 * found.keydir().load());
@@ -349,10 +355,10 @@ final class HtmlReport {
                 .raw("</div><p class=\"quiet\">")
                 .text(String.format(
                         Locale.ROOT,
-                        "%.1f%% of slots used; %s of memory, %s per key.",
+                        "%.1f%% of slots used; %s of memory%s.",
                         100 * found.keydir().load(),
                         Units.bytes(found.keydir().bytes()),
-                        Units.bytes(found.keydir().bytes() / Math.max(1, found.keys()))))
+                        memoryPerKey()))
                 .text(image == null ? "" : " Image on disk: " + image.describe() + ".")
                 .raw("</p></section>\n<section class=\"card\"><h2>Opening the store</h2>");
         timeline(found.recovery().phases());
