@@ -79,8 +79,8 @@ public interface ReadOnlyStave extends StaveReader {
     void walk(StoredRecord.Visitor visitor);
 
     /**
-     * Computes what {@link Stave#merge()} would do if the store were opened for writing now. If the store has expiring
-     * values, it is read to find those that have expired.
+     * Computes what {@link Stave#merge()} would do if the store were opened for writing now. Expired values and those
+     * of unfinished drops count as garbage. To find them, it reads the hints of the segments that may have any.
      *
      * @return the plan; the store is not modified
      * @throws StoreIOException if a file cannot be read

@@ -137,11 +137,7 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
     @Override
     public MergePlan planMerge() {
         StackGuard.ensureRoom();
-        try {
-            return MergePicker.manual(store.segmentsWithExpired());
-        } catch (IOException e) {
-            throw failed("planning a merge of", path, e);
-        }
+        return MergePicker.manual(visibleStats().segments());
     }
 
     @Override

@@ -13,6 +13,7 @@ import io.stave.ReadOnlyStave;
 import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.cli.terminal.ExitCode;
+import io.stave.cli.terminal.Units;
 import io.stave.engine.Engine;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.hint.HintFile;
@@ -113,6 +114,25 @@ class CommandsAgreeTest {
                 Stream.concat(Stream.of(arguments), Stream.of(store)).toArray());
         assertEquals(ExitCode.OK, result.code(), result::toString);
         return result.out();
+    }
+
+    @Test
+    void everyForecastIsWhatTheMergeFrees() throws IOException {
+        long forecast =
+                numbers("reclaimableBytes", run("merge", "--dry-run", "--json")).get(0);
+        for (String json : List.of(run("info", "--json"), run("info", "--quick", "--json"), report())) {
+            assertEquals(List.of(forecast), numbers("reclaimableBytes", json));
+        }
+        for (String text : List.of(run("merge", "--dry-run"), run("info"), run("info", "--quick"), report())) {
+            assertTrue(text.contains("free " + Units.bytes(forecast)), text);
+        }
+
+        long before = numbers("space.diskBytes", run("stats", "--json")).get(0);
+        run("merge");
+        String after = run("stats", "--json");
+        // The forecast ignores the headers of segments.
+        assertEquals(forecast, before - numbers("space.diskBytes", after).get(0), forecast / 100.0);
+        assertEquals(List.of(liveBytes), numbers("space.liveBytes", after));
     }
 
     /** Returns the page, which embeds its data as JSON. */

@@ -82,7 +82,7 @@ public final class MergeCommand extends ReportingCommand<MergeCommand.Outcome> {
                 throw usage("--dry-run cannot predict the effect of --compression");
             }
             try (ReadOnlyStave store = openReadOnly(progress)) {
-                progress.begin("looking for expired entries");
+                progress.begin("looking for expired and dropped entries");
                 unfinishedDrops = store.peekStats().unfinishedDrops();
                 return new Outcome(store.planMerge(), null);
             }
@@ -99,8 +99,7 @@ public final class MergeCommand extends ReportingCommand<MergeCommand.Outcome> {
             show(outcome.plan(), printer);
         }
         if (unfinishedDrops > 0) {
-            printer.line("This counts the keys of " + Units.counted(unfinishedDrops, "unfinished drop")
-                    + " as live. A merge frees them too; 'stave info' shows them as garbage.");
+            printer.line("The garbage includes the keys of " + Units.counted(unfinishedDrops, "unfinished drop") + ".");
         }
         if (outcome.done() != null) {
             show(outcome.done(), printer);

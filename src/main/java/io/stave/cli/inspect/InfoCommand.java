@@ -236,9 +236,7 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
     private static void merge(StoreFindings found, ReportPrinter printer) {
         MergePlan plan = found.merge();
         printer.heading("merge");
-        if (found.drops() != null) {
-            printer.line("'stave merge' would finish the drops, and free their keys with the other garbage");
-        } else if (plan.isEmpty()) {
+        if (plan.isEmpty()) {
             printer.line("'stave merge' would free nothing");
         } else {
             printer.line("'stave merge' would free " + printer.style().bold(Units.bytes(plan.reclaimableBytes()))

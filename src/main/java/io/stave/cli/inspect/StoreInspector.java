@@ -133,24 +133,15 @@ public final class StoreInspector {
                 entries == null ? null : entries.found(),
                 entries == null ? blobs.files() : blobs.all(null),
                 drops,
-                withoutDamaged(opened.planMerge(), stats.segments()),
+                planMerge(stats),
                 recovery,
                 List.copyOf(anomalies));
     }
 
-    /**
-     * Plans the merge again if the walk has found damage, which the store's own plan does not know of. A skipped
-     * segment can also keep the tombstones of others from being dropped.
-     */
-    private MergePlan withoutDamaged(MergePlan plan, List<SegmentStats> all) {
-        if (all.stream().noneMatch(this::isDamaged)) {
-            return plan;
-        }
-        Map<Long, SegmentStats> segments = new TreeMap<>();
-        all.forEach(segment -> segments.put(segment.id(), segment));
-        plan.inputs().forEach(input -> segments.put(input.id(), input)); // these count expired records as garbage
+    /** Like {@link ReadOnlyStave#planMerge}, but skips the segments in which the walk has found damage. */
+    private MergePlan planMerge(Stats stats) {
         return MergePicker.manual(
-                segments.values().stream().map(this::markIfDamaged).toList());
+                stats.segments().stream().map(this::markIfDamaged).toList());
     }
 
     private SegmentStats markIfDamaged(SegmentStats segment) {

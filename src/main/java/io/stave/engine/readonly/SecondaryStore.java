@@ -5,7 +5,6 @@ import io.stave.CorruptionException;
 import io.stave.Options;
 import io.stave.RecoveryProgress.Phase;
 import io.stave.RecoveryReport;
-import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.StoreClosedException;
 import io.stave.StoredRecord;
@@ -35,7 +34,6 @@ import io.stave.engine.recovery.OrphanFiles;
 import io.stave.engine.recovery.UnsealedLog;
 import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.Reclaimer;
-import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.stats.StatsReport;
 import java.io.IOException;
@@ -416,27 +414,6 @@ public final class SecondaryStore {
             }
             firstLoad.await();
             new ReadViewWalk(hash, clock, view, reads, blobFiles).walk(visitor);
-        } finally {
-            refreshLock.unlock();
-        }
-    }
-
-    /**
-     * Returns the segment statistics with expired values counted as garbage, as a writer does when planning a merge.
-     */
-    public List<SegmentStats> segmentsWithExpired() throws IOException {
-        ExpiredBytes expired = new ExpiredBytes();
-        refreshLock.lock();
-        try {
-            ensureOpen();
-            firstLoad.await();
-            List<Segment> segments = view.segments().list();
-            if (refreshed || segments.stream().anyMatch(Segment::hasExpiries)) {
-                walk(expired);
-            }
-            return segments.stream()
-                    .map(segment -> expired.applyTo(segment.stats()))
-                    .toList();
         } finally {
             refreshLock.unlock();
         }
