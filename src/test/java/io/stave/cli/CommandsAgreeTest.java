@@ -142,6 +142,21 @@ class CommandsAgreeTest {
         return Files.readString(page);
     }
 
+    @Test
+    void hintsAndSegmentsShowTheLiveBytesOfInfo() {
+        List<Long> live = numbers("live", run("info", "--json"));
+        List<Long> bySegment = live.subList(1, live.size());
+        assertEquals(
+                bySegment,
+                numbers(
+                        "liveBytes",
+                        CommandResult.of("hint", "show", "--json", store).out()));
+        for (String file : List.of("hint", "segment")) {
+            String first = CommandResult.of(file, "show", "--json", store, 1).out();
+            assertEquals(bySegment.subList(0, 1), numbers("liveBytes", first));
+        }
+    }
+
     /** Returns the values of the JSON fields with a name. */
     private static List<Long> numbers(String field, String json) {
         List<Long> found = Pattern.compile("\"" + Pattern.quote(field) + "\"\\s*:\\s*(\\d+)")

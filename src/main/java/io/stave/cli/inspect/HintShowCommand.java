@@ -62,7 +62,7 @@ public final class HintShowCommand extends ReportingCommand<HintShowCommand.Hint
     protected Hints find(ProgressReporter progress) throws IOException {
         List<InspectionTarget> targets = InspectionTarget.resolve(path(), more, HintFile.SUFFIX);
         single = targets.size() == 1 && (targets.get(0).segment() != null || Files.isRegularFile(path()));
-        SegmentUsageCache shares = new SegmentUsageCache(progress);
+        SegmentUsageCache shares = new SegmentUsageCache(progress, single);
         SegmentFiles.Inspector<HintFindings> inspect = files -> {
             HintFindings.SegmentUsage share = shares.of(files);
             progress.begin("reading " + files.hint());

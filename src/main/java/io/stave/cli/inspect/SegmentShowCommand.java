@@ -39,7 +39,7 @@ public final class SegmentShowCommand extends SingleSegmentCommand<SegmentFindin
 
     @Override
     SegmentFindings find(SegmentFiles files, ProgressReporter progress) throws IOException {
-        return SegmentInspector.inspect(files, record -> {}, new SegmentUsageCache(progress).of(files));
+        return SegmentInspector.inspect(files, record -> {}, new SegmentUsageCache(progress, true).of(files));
     }
 
     @Override
