@@ -38,6 +38,12 @@ public final class StorePaths {
         }
     }
 
+    /** Whether a directory is a complete checkpoint that has never been opened for writing. */
+    public static boolean isCheckpoint(Path directory) {
+        return Files.exists(directory.resolve(StoreFiles.CHECKPOINT))
+                && Files.exists(directory.resolve(ManifestFile.NAME));
+    }
+
     /** Whether the path is a file that is named like a segment or a hint. */
     public static boolean isStoreFile(Path path) {
         StoreFiles.Kind kind = StoreFiles.kindOf(String.valueOf(path.getFileName()));
