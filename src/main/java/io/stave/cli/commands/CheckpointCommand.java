@@ -4,12 +4,14 @@ import io.stave.CheckpointReport;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.cli.common.ReportingCommand;
+import io.stave.cli.common.StorePaths;
 import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
+import io.stave.engine.backup.Restore;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +25,7 @@ import picocli.CommandLine.Parameters;
         header = "Back up a store to another directory.",
         description = {
             "",
-            "Hard-links files where the file system allows it; otherwise copies them and verifies the copies. Linked files are shared with the store, so chown and chmod affect both. If the directory holds an earlier checkpoint of the store, only new files are added. Takes the store's lock, and exits with 4 if another process has the store open for writing. That process can call Stave.checkpoint itself without pausing writes.",
+            "Hard-links files where the file system allows it; otherwise copies them and verifies the copies. Linked files are shared with the store, so chown and chmod affect both. If the directory holds an earlier checkpoint of the store, only new files are added. Takes the store's lock, and exits with 4 if another process has the store open for writing. That process can call Stave.checkpoint itself without pausing writes. If STORE is itself a checkpoint, it is only read, and stays one.",
             ""
         },
         footer = {"", "Example:", "  stave checkpoint my-store /backup/my-store"})
@@ -44,9 +46,15 @@ public final class CheckpointCommand extends ReportingCommand<CheckpointReport> 
     @Override
     protected CheckpointReport find(ProgressReporter progress) {
         Path target = Objects.requireNonNull(directory, "set by picocli");
-        try (Stave store = openForMaintenance(Options.defaults(), progress)) {
-            progress.begin("taking a checkpoint in " + target);
-            return copy ? store.checkpointCopy(target) : store.checkpoint(target);
+        try {
+            if (StorePaths.isCheckpoint(store())) {
+                progress.begin("verifying " + store() + " and copying it");
+                return Restore.asCheckpoint(store(), target, !copy);
+            }
+            try (Stave store = openForMaintenance(Options.defaults(), progress)) {
+                progress.begin("taking a checkpoint in " + target);
+                return copy ? store.checkpointCopy(target) : store.checkpoint(target);
+            }
         } catch (IllegalArgumentException e) {
             throw usage(String.valueOf(e.getMessage()));
         }

@@ -8,6 +8,7 @@ import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.BytesOptions;
 import io.stave.cli.common.KeySpaces;
 import io.stave.cli.common.ReportingCommand;
+import io.stave.cli.common.StorePaths;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
@@ -144,18 +145,25 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
         if (plan.isEmpty()) {
             return findings(plan, null);
         }
-        // Opening the store proves that it can be opened, and seals the log, which then needs hints too.
-        try (Stave store = openForMaintenance(Options.defaults(), progress)) {
-            for (KeyRecord put : plan.losses().blobs()) {
-                // Conditional, since the open may have truncated the record as part of a torn write.
-                long unused = store.delete(put.key(), put.version(), WriteOptions.defaults());
-            }
+        // A checkpoint whose data is intact must stay one.
+        if (plan.changesSegments() || !plan.losses().blobs().isEmpty() || !StorePaths.isCheckpoint(store())) {
+            deleteKeysWithoutBlob(plan, progress);
         }
         try (HintRebuild hints = HintRebuild.open(store())) {
             hints.writeMissing();
         }
         try (ReadOnlyStave repaired = openReadOnly(progress)) {
             return findings(plan, ((ReadOnlyEngine) repaired).visibleStats().keys());
+        }
+    }
+
+    /** Opening the store also proves that it can be opened, and seals the log, which then needs hints too. */
+    private void deleteKeysWithoutBlob(RepairPlan plan, ProgressReporter progress) {
+        try (Stave store = openForMaintenance(Options.defaults(), progress)) {
+            for (KeyRecord put : plan.losses().blobs()) {
+                // Conditional, since the open may have truncated the record as part of a torn write.
+                long unused = store.delete(put.key(), put.version(), WriteOptions.defaults());
+            }
         }
     }
 

@@ -12,6 +12,7 @@ import io.stave.StoreLockedException;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
+import io.stave.cli.terminal.Text;
 import io.stave.engine.common.UnloggedDamage;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.FileErrors;
@@ -22,6 +23,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -168,13 +170,19 @@ public abstract class StoreCommand implements Callable<Integer> {
     /** Opens the store for writing, waiting briefly if another command holds the lock. */
     private Stave open(Options options, ProgressReporter progress) {
         Path path = options.createIfMissing() ? path() : store();
+        boolean checkpoint = StorePaths.isCheckpoint(path);
         try {
-            return StoreLockRetry.await(
+            Stave opened = StoreLockRetry.await(
                     () -> {
                         progress.begin("opening " + path);
                         return Stave.open(path, options.recoveryProgress(recoveryListener(progress)));
                     },
                     () -> progress.begin("waiting for another command on " + path));
+            if (checkpoint) {
+                terminal.err()
+                        .println("stave: " + Text.safe(path + " was a checkpoint, and is now a store of its own"));
+            }
+            return opened;
         } catch (StoreLockedException e) {
             throw explainLocked(e, path);
         } catch (CorruptionException e) {
@@ -203,6 +211,22 @@ public abstract class StoreCommand implements Callable<Integer> {
 
     /** Like {@link #openForWriting(boolean, ProgressReporter)}, with other options. */
     protected final Stave openForWriting(Options options, ProgressReporter progress) {
+        return openForWriting(options, store -> {}, progress);
+    }
+
+    /**
+     * The same for a command that may find nothing to do.
+     *
+     * @param requireWork throws in that case. Called only for a checkpoint, which the open would turn into a store
+     */
+    protected final Stave openForWriting(
+            Options options, Consumer<StaveReader> requireWork, ProgressReporter progress) {
+        if (StorePaths.isCheckpoint(options.createIfMissing() ? path() : store())) {
+            try (ReadOnlyStave checkpoint = openReadOnly(progress)) {
+                rejectServerStore(checkpoint);
+                requireWork.accept(checkpoint);
+            }
+        }
         Stave store = open(options, progress);
         try {
             rejectServerStore(store);

@@ -1,6 +1,9 @@
 package io.stave.cli.data;
 
+import io.stave.Options;
+import io.stave.Range;
 import io.stave.Stave;
+import io.stave.StaveReader;
 import io.stave.cli.common.BytesOptions;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.common.KeyOptions;
@@ -9,6 +12,7 @@ import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Units;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -64,16 +68,31 @@ public final class DeleteCommand extends StoreCommand {
         if ((one ? stored : keys.space().relative(stored)).length == 0 || stored.length > Stave.MAX_KEY_LENGTH) {
             throw usage("a key or prefix must be 1 to " + Stave.MAX_KEY_LENGTH + " bytes");
         }
-        try (Stave store = openForWriting(false, progress)) {
+        Consumer<StaveReader> requireKey = checkpoint -> {
+            if (!(one ? checkpoint.contains(stored) : hasPrefix(checkpoint, stored))) {
+                throw notFound(given, checkpoint);
+            }
+        };
+        try (Stave store = openForWriting(Options.defaults().createIfMissing(false), requireKey, progress)) {
             long done = one ? store.delete(stored) : store.deletePrefix(stored);
             progress.close();
             if (done == 0) {
-                throw new CommandException(
-                        ExitCode.FAILED,
-                        (one ? "key not found: " : "no key starts with ") + keys.describeMissing(given, store));
+                throw notFound(given, store);
             }
             terminal.out().println("deleted" + (one ? ", version " + done : " " + Units.counted(done, "key")));
         }
         return ExitCode.OK;
+    }
+
+    private static boolean hasPrefix(StaveReader store, byte[] stored) {
+        try (Range.Cursor<byte[]> found = store.prefix(stored).keys()) {
+            return found.hasNext();
+        }
+    }
+
+    private CommandException notFound(String given, StaveReader store) {
+        return new CommandException(
+                ExitCode.FAILED,
+                (key != null ? "key not found: " : "no key starts with ") + keys.describeMissing(given, store));
     }
 }

@@ -1,7 +1,9 @@
 package io.stave.cli.data;
 
+import io.stave.Options;
 import io.stave.Range;
 import io.stave.Stave;
+import io.stave.StaveReader;
 import io.stave.cli.common.BytesOptions;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.common.KeyOptions;
@@ -58,7 +60,8 @@ public final class DropCommand extends StoreCommand {
         if ((prefix != null && keys.space().relative(stored).length == 0) || stored.length > Stave.MAX_KEY_LENGTH) {
             throw usage("a prefix must be 1 to " + Stave.MAX_KEY_LENGTH + " bytes");
         }
-        try (Stave store = openForWriting(false, progress)) {
+        Options options = Options.defaults().createIfMissing(false);
+        try (Stave store = openForWriting(options, checkpoint -> requireAnyKey(checkpoint, stored), progress)) {
             requireAnyKey(store, stored);
             long version = store.dropPrefix(stored);
             progress.close();
@@ -68,7 +71,7 @@ public final class DropCommand extends StoreCommand {
     }
 
     /** A mistyped name must not change the format of the store. */
-    private void requireAnyKey(Stave store, byte[] stored) {
+    private void requireAnyKey(StaveReader store, byte[] stored) {
         try (Range.Cursor<byte[]> found = store.prefix(stored).keys()) {
             if (!found.hasNext()) {
                 throw new CommandException(

@@ -5,6 +5,7 @@ import io.stave.CorruptionException;
 import io.stave.StoreIOException;
 import io.stave.engine.common.Failures;
 import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.format.manifest.History;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.List;
 
 /** Creates a new store from a checkpoint, verifying all of it before copying anything. */
 public final class Restore {
@@ -37,6 +39,28 @@ public final class Restore {
             }
         } catch (IOException e) {
             throw Failures.translate(doing, e);
+        }
+    }
+
+    /** Takes a checkpoint of a checkpoint. An open for writing would turn the source into a store. */
+    public static CheckpointReport asCheckpoint(Path checkpoint, Path directory, boolean link) {
+        try (StoreDirectory source = RealDirectory.open(checkpoint)) { // links need its path
+            long started = System.nanoTime();
+            Verified verified = verified(source);
+            Manifest manifest = verified.manifest;
+            // A merge may have dropped the newest record, which the keydir image still counts.
+            List<History.Epoch> epochs = manifest.history().epochs();
+            boolean forked = manifest.history().endsWithForkOf(manifest.storeId());
+            long version = Math.max(
+                    manifest.lastSealedSequence(),
+                    forked ? epochs.get(epochs.size() - 2).last() : 0);
+            try (StoreDirectory target = RealDirectory.create(directory);
+                    CheckpointTarget into = CheckpointTarget.open(target, manifest)) {
+                FileCopier copier = new FileCopier(source, target, link, () -> {});
+                return into.fill(verified.content, manifest, version, copier, started);
+            }
+        } catch (IOException e) {
+            throw Failures.translate("taking a checkpoint of " + checkpoint + " in " + directory, e);
         }
     }
 
