@@ -91,6 +91,9 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
     private static void summary(StoreFindings found, ReportPrinter printer) {
         Style style = printer.style();
         printer.heading(Text.safe(found.store()));
+        if (found.checkpoint()) {
+            printer.line("kind", StoreFindings.CHECKPOINT);
+        }
         StoreFindings.Writer writer = found.writer();
         printer.line(
                 "open",

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param storeId the store's id
  * @param generation the MANIFEST generation
  * @param writer the process that has it open for writing, if known
+ * @param checkpoint whether it is a checkpoint that has never been opened for writing
  * @param keys the number of keys that a scan finds
  * @param lastVersion the highest version
  * @param files disk usage by file type
@@ -40,6 +41,7 @@ public record StoreFindings(
         String storeId,
         long generation,
         @Nullable Writer writer,
+        boolean checkpoint,
         long keys,
         long lastVersion,
         DiskUsage files,
@@ -55,6 +57,9 @@ public record StoreFindings(
         Recovery recovery,
         List<Anomaly> anomalies)
         implements HasAnomalies {
+
+    /** Explains {@link #checkpoint}. */
+    public static final String CHECKPOINT = "a checkpoint: opening it for writing turns it into a store";
 
     /** Returns a sentence on the damaged segments that a merge would skip, or null if there are none. */
     public @Nullable String skippedByMerge() {

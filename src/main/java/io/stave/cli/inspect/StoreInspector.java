@@ -10,6 +10,7 @@ import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StoredRecord;
 import io.stave.cli.common.ByteEncoding;
+import io.stave.cli.common.StorePaths;
 import io.stave.cli.terminal.ProgressReporter;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.format.hint.BadHintException;
@@ -122,6 +123,7 @@ public final class StoreInspector {
                 view.manifest().storeId().toString(),
                 view.manifest().generation(),
                 StoreOwner.of(store),
+                StorePaths.isCheckpoint(store),
                 stats.keys(),
                 stats.lastVersion(),
                 files(),

@@ -94,6 +94,7 @@ final class HtmlReport {
                 writer == null
                         ? "Not open for writing."
                         : "Open for writing by process " + writer.pid() + " on " + writer.host() + ".");
+        page.text(found.checkpoint() ? " This is " + StoreFindings.CHECKPOINT + "." : "");
         page.raw("</p></header>\n");
     }
 
