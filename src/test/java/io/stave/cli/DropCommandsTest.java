@@ -13,8 +13,12 @@ import io.stave.Stave;
 import io.stave.TransactionHandle;
 import io.stave.cli.inspect.StoreView;
 import io.stave.cli.terminal.ExitCode;
+import io.stave.engine.Engine;
+import io.stave.engine.StoreInternals;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.Background;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -121,6 +125,34 @@ class DropCommandsTest {
         run(ExitCode.OK, "merge", store);
         assertFalse(run(ExitCode.FAILED, "hint", "find", "--space=old", store, "k10")
                 .contains("dropped"));
+    }
+
+    @Test
+    void segmentShowListsDropsAndTheirEnds() throws IOException {
+        long home;
+        try (Stave open = Engine.open(RealDirectory.open(store), OPTIONS, EngineSettings.INLINE)) {
+            open.space("new").drop();
+            while (StoreInternals.purge(open)) {}
+            open.space("old").dropPrefix(bytes("k1"));
+            open.space("old").dropRange(bytes("k35"), null);
+            open.dropRange(null, bytes("a"));
+            home = open.stats()
+                    .segments()
+                    .get(open.stats().segments().size() - 1)
+                    .id();
+        }
+        String shown = run(ExitCode.OK, "segment", "show", store, home);
+        for (String expected : List.of(
+                "6: 0 puts, 1 tombstone, 4 drops, 1 end of a drop",
+                "32 to 37",
+                "the key space [new]",
+                "of the drop with version 32",
+                "keys that start with [old] k1",
+                "from [old] k35 to the end of [old]",
+                "from the first key to before a")) {
+            assertContains(expected, shown);
+        }
+        assertContains("\"drop-end\"", run(ExitCode.OK, "segment", "show", "--json", store, home));
     }
 
     @Test

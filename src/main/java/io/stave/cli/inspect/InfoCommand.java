@@ -82,7 +82,7 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
             keySpaces(entries.keySpaces(), printer);
             biggest(entries.biggest(), printer);
         }
-        DropFindings.show(found.drops(), bytes.form(), printer);
+        DropFindings.show(found.drops(), printer);
         merge(found, printer);
         recovery(found.recovery(), printer);
         found.showAnomalies(printer);

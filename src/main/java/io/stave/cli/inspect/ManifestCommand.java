@@ -133,6 +133,6 @@ public final class ManifestCommand extends ReportingCommand<ManifestCommand.Cont
                             + (sealed ? " to " + Units.count(segment.maxVersion()) : " and later"));
         }
         printer.table(table);
-        DropFindings.show(found.drops(), ByteEncoding.AUTO, printer);
+        DropFindings.show(found.drops(), printer);
     }
 }

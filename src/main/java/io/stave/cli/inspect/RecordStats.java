@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Statistics on the records of a segment, or on the entries of its hint (the newest record of each key).
  *
+ * @param count the number of puts, tombstones and blobs
  * @param blobs the number of records that refer to a blob
+ * @param drops the number of records that begin a drop; null if there are none, as in every hint
+ * @param dropEnds the number of those that end one; likewise
  * @param inBatches the number of records followed by more of their batch; segments only
  * @param recordLengths hints only
  * @param valueLengths segments only; excludes tombstones
@@ -26,6 +29,8 @@ public record RecordStats(
         long tombstones,
         long blobs,
         long expiring,
+        @OmitIfNull @Nullable Long drops,
+        @OmitIfNull @Nullable Long dropEnds,
         @OmitIfNull @Nullable Long inBatches,
         long minVersion,
         long maxVersion,
@@ -41,15 +46,20 @@ public record RecordStats(
             printer.line(name, "unknown" + (count == 0 ? "" : "; " + Units.count(count) + " are readable"));
             return;
         }
+        long all = count + (drops == null ? 0 : drops) + (dropEnds == null ? 0 : dropEnds);
         printer.line(
                 name,
-                Units.count(count) + ": " + Units.counted(puts, "put") + ", " + Units.counted(tombstones, "tombstone")
+                Units.count(all) + ": " + Units.counted(puts, "put") + ", " + Units.counted(tombstones, "tombstone")
                         + (blobs == 0 ? "" : ", " + Units.counted(blobs, "blob"))
+                        + (drops == null ? "" : ", " + Units.counted(drops, "drop"))
+                        + (dropEnds == null
+                                ? ""
+                                : ", " + Units.counted(dropEnds, "end") + (dropEnds == 1 ? " of a drop" : " of drops"))
                         + (expiring == 0 ? "" : "; " + Units.count(expiring) + " with an expiry")
                         + (inBatches == null || inBatches == 0
                                 ? ""
                                 : "; " + Units.count(inBatches) + " followed by more of their batch"));
-        if (count > 0) {
+        if (all > 0) {
             printer.line("versions", Units.count(minVersion) + " to " + Units.count(maxVersion));
         }
     }
@@ -86,6 +96,8 @@ public record RecordStats(
         private long tombstones;
         private long blobs;
         private long expiring;
+        private long drops;
+        private long dropEnds;
         private long inBatches;
         private long minVersion = Long.MAX_VALUE;
         private long maxVersion;
@@ -100,6 +112,13 @@ public record RecordStats(
             if (!record.tombstone()) {
                 valueLengths.add(record.valueLength(), record.length());
             }
+        }
+
+        void addDrop(RecordCursor record) {
+            drops += record.kind() == RecordFormat.DROP ? 1 : 0;
+            dropEnds += record.kind() == RecordFormat.DROP ? 0 : 1;
+            minVersion = Math.min(minVersion, record.sequence());
+            maxVersion = Math.max(maxVersion, record.sequence());
         }
 
         private void add(int kind, boolean expires, long version, int keyLength, int length) {
@@ -133,8 +152,10 @@ public record RecordStats(
                     tombstones,
                     blobs,
                     expiring,
+                    drops == 0 ? null : drops,
+                    dropEnds == 0 ? null : dropEnds,
                     batches,
-                    count == 0 ? 0 : minVersion,
+                    maxVersion == 0 ? 0 : minVersion,
                     maxVersion,
                     keyLengths.buckets(),
                     ofRecords,

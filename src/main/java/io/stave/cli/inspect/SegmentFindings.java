@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param synced for an active segment, the offset covered by a sync marker
  * @param digest the digest of the valid records
  * @param records statistics of the records read
+ * @param drops the records that begin or end a drop; null if there are none
  * @param compression its dictionary and compression ratio; null if it is uncompressed or the header is damaged
  * @param share its live and dead bytes; null if the store could not be opened
  * @param anomalies the problems found
@@ -26,6 +27,7 @@ public record SegmentFindings(
         long synced,
         String digest,
         RecordStats records,
+        @OmitIfNull @Nullable List<DropRecord> drops,
         @OmitIfNull @Nullable Compression compression,
         HintFindings.@Nullable SegmentUsage share,
         List<Anomaly> anomalies)

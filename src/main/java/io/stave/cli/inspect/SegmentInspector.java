@@ -33,6 +33,7 @@ final class SegmentInspector {
     private final SegmentScanner scanner = new SegmentScanner();
     private final List<Anomaly> anomalies = new ArrayList<>();
     private final RecordStats.Counter records = new RecordStats.Counter();
+    private final List<DropRecord> drops = new ArrayList<>();
     private final RecordVisitor counting = new RecordVisitor() {
         @Override
         public void record(RecordCursor record) throws IOException {
@@ -41,6 +42,8 @@ final class SegmentInspector {
 
         @Override
         public void dropRecord(RecordCursor record) throws IOException {
+            records.addDrop(record);
+            drops.add(DropRecord.of(record));
             visitor.dropRecord(record);
         }
     };
@@ -99,6 +102,7 @@ final class SegmentInspector {
                 synced,
                 digest,
                 records.ofSegment(),
+                drops.isEmpty() ? null : List.copyOf(drops),
                 copies == null ? null : compression(copies),
                 share,
                 List.copyOf(anomalies));

@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
         header = "Show what a segment contains, and whether it is valid.",
         description = {
             "",
-            "Shows the header, the compression, the number and kinds of records, the lengths of keys and values, and how"
+            "Shows the header, the compression, the number and kinds of records, the drops, the lengths of keys and values, and how"
                     + " much of the segment is live. Reads the whole segment. Exits with 3 if it is damaged."
                     + " A file outside a store can be shown, too.",
             ""
@@ -71,6 +71,7 @@ public final class SegmentShowCommand extends SingleSegmentCommand<SegmentFindin
         }
         found.records().show("records", found.anomalies().stream().noneMatch(Anomaly::isCorruption), printer);
         found.records().showUsage(found.share(), found.segment(), printer);
+        DropRecord.show(found.drops(), printer);
         found.showAnomalies(printer);
     }
 
