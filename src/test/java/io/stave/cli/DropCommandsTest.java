@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.MergePolicy;
 import io.stave.Options;
+import io.stave.ReadOnlyStave;
 import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.TransactionHandle;
@@ -83,6 +84,23 @@ class DropCommandsTest {
         run(ExitCode.OK, "drop", "--space=old", store);
         try (Stave open = Stave.open(store, OPTIONS)) {
             assertEquals(List.of("new"), open.spaces());
+        }
+    }
+
+    @Test
+    void helpSaysWhatFreesTheSpace() {
+        String help = run(ExitCode.OK, "help", "drop").replaceAll("\\s+", " ");
+        assertContains("To free the space now, run 'stave merge'", help);
+        assertFalse(help.contains("next process"), help);
+
+        run(ExitCode.OK, "drop", "--space=old", store);
+        run(ExitCode.OK, "merge", store);
+        assertTrue(segmentBytes() < 1000);
+    }
+
+    private long segmentBytes() {
+        try (ReadOnlyStave reader = Stave.openReadOnly(store)) {
+            return reader.stats().space().diskBytes();
         }
     }
 

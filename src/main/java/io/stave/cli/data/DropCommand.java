@@ -23,9 +23,12 @@ import picocli.CommandLine.Option;
         description = {
             "",
             "Unlike 'stave delete --prefix', this is atomic, and takes the same time for any number of keys. Afterwards,"
-                    + " releases before 0.8 refuse the store. The space is freed by 'stave merge', or by the next"
-                    + " process that writes to the store. Takes the store's lock, and exits with 4 if another process"
+                    + " releases before 0.8 refuse the store. Takes the store's lock, and exits with 4 if another process"
                     + " has the store open for writing. Exits with 1, and changes nothing, if there is no such key.",
+            "",
+            "To free the space now, run 'stave merge'. Otherwise the keys are garbage, which a process that keeps the"
+                    + " store open for writing merges in the background once there is enough of it. A short-lived"
+                    + " one, such as 'stave put', usually exits before that.",
             ""
         },
         footer = {

@@ -30,8 +30,8 @@ public record DropFindings(
 
     /** What an unfinished drop means for the other figures of a report. */
     public static final String MEANING =
-            "The dropped keys are gone for every reader. The next process that opens the store"
-                    + " for writing frees their memory and disk space, and so does 'stave merge'.";
+            "The dropped keys are gone for every reader. 'stave merge' frees their disk space now. A process"
+                    + " that keeps the store open for writing treats them like other garbage.";
 
     private static final int MAX_ROWS = 10;
     private static final int MAX_KEY_WIDTH = 36;
