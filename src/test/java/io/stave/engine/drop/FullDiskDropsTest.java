@@ -136,13 +136,14 @@ class FullDiskDropsTest extends DropStores {
     void dropOfTheNewestKeysDoesNotShareTheirSegment() {
         try (Stave store = open(SMALL.segmentLength(64 << 10))) {
             store.dropPrefix(bytes("x")); // the first drop starts a segment anyway
-            fill(store, "a", 780, 400);
+            int kept = fillDisk(store, "a", 400) - 130;
+            store.deleteRange(key("a", kept), null);
             store.merge();
             fillDisk(store, "b", 0);
             store.dropPrefix(bytes("b"));
             pause(store);
 
-            assertMergeFreesTheDisk(store, 780);
+            assertMergeFreesTheDisk(store, kept);
         }
     }
 }

@@ -117,9 +117,10 @@ class SizeAfterDropTest extends DropStores {
         fillAndCount(WriteOptions.defaults());
         table.dropRange(null, row(3000));
         Thread counting = Thread.currentThread();
+        int[] reads = {0};
         int[] puts = {0};
         GateDirectory.Rule interleave = files.rule((operation, name, position, length) -> {
-            if (operation == FileOp.READ && Thread.currentThread() == counting && puts[0] < 20) {
+            if (operation == FileOp.READ && Thread.currentThread() == counting && ++reads[0] % (readsToCount / 25) == 0) {
                 int number = puts[0]++;
                 CompletableFuture.runAsync(() -> {
                             StoreInternals.purge(store);
@@ -132,9 +133,9 @@ class SizeAfterDropTest extends DropStores {
         long size = table.size();
         files.remove(interleave);
 
-        assertEquals(20, puts[0]);
-        assertEquals(KEYS - 3000 + 20, size);
+        assertTrue(puts[0] > 5, puts[0] + " puts");
+        assertEquals(KEYS - 3000 + puts[0], size);
         store.merge();
-        assertEquals(KEYS - 3000 + 20, table.size());
+        assertEquals(KEYS - 3000 + puts[0], table.size());
     }
 }

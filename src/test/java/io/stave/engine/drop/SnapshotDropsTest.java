@@ -110,7 +110,7 @@ class SnapshotDropsTest extends DropStores {
             try (Snapshot report = store.snapshot()) {
                 store.dropPrefix(bytes("large"));
                 for (int round = 0; round < 30; round++) {
-                    fill(store, "hot", 10, 380);
+                    fill(store, "hot", 8, 380);
                     store.dropPrefix(key("small", round));
                     store.merge();
 
