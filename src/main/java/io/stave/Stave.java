@@ -905,7 +905,8 @@ public interface Stave extends StaveReader {
     StoreHealth health();
 
     /**
-     * Plans a merge of all segments worth merging. Its only side effect is to detect expired values.
+     * Plans a merge of all segments worth merging. Its only side effect is to detect expired values. The keys of
+     * unfinished drops count as garbage, unless a snapshot sees them.
      *
      * @return what {@link #merge()} would do now
      */

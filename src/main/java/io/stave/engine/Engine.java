@@ -368,14 +368,14 @@ public final class Engine extends AbstractStoreReader
     public MergePlan planMerge() {
         StackGuard.ensureRoom();
         ensureOpen();
-        return components.errorHandler.reporting(() -> components.maintenance.merger.plan(null));
+        return components.errorHandler.reporting(() -> components.maintenance.merger.forecast(null));
     }
 
     @Override
     public MergePlan planMerge(Collection<Long> segmentIds) {
         StackGuard.ensureRoom();
         ensureOpen();
-        return components.errorHandler.reporting(() -> components.maintenance.merger.plan(segmentIds));
+        return components.errorHandler.reporting(() -> components.maintenance.merger.forecast(segmentIds));
     }
 
     @Override

@@ -18,6 +18,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -132,12 +133,7 @@ final class HiddenKeys {
     void withhold(SeenRecords seen, ReadPath reads) {
         Location at = new Location();
         puts.removeIf(put -> {
-            if (!seen.include(put.key, put.sequence)) {
-                return false;
-            }
-            Fingerprint fingerprint = reads.fingerprint(put.key);
-            if (!reads.findPublished(fingerprint.high, fingerprint.low, put.key, at)
-                    || !reads.drops().hide(put.key, at, reads.liveSegments())) {
+            if (!seen.include(put.key, put.sequence) || !isInKeydir(put, reads, at)) {
                 return false;
             }
             Drop older = put.part.older;
@@ -147,6 +143,22 @@ final class HiddenKeys {
             withheld = withheld.plus(new Withheld(1, counted ? 0 : put.length, put.sequence));
             return true;
         });
+    }
+
+    /** Adds the lengths of the puts that still count as live to the sums for their segments' handles. */
+    void addLiveBytes(ReadPath reads, Map<Integer, Long> bySegment) {
+        Location at = new Location();
+        for (Put put : puts) {
+            if (isInKeydir(put, reads, at)) {
+                bySegment.merge(at.segment, (long) at.length, Long::sum);
+            }
+        }
+    }
+
+    private static boolean isInKeydir(Put put, ReadPath reads, Location at) {
+        Fingerprint fingerprint = reads.fingerprint(put.key);
+        return reads.findPublished(fingerprint.high, fingerprint.low, put.key, at)
+                && reads.drops().hide(put.key, at, reads.liveSegments());
     }
 
     Withheld withheld() {

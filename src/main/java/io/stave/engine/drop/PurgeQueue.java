@@ -63,7 +63,7 @@ final class PurgeQueue {
             }
         }
         List<Purge> purges = new ArrayList<>();
-        kinds.values().forEach(drops -> combine(drops, purges));
+        kinds.values().forEach(drops -> purges.addAll(combine(drops)));
         queued.addAll(purges);
         deferred = later;
         if (!arrived.isEmpty()) {
@@ -82,8 +82,10 @@ final class PurgeQueue {
         return false;
     }
 
-    /** Adds one purge for each set of drops that overlap, directly or through others. */
-    private static void combine(List<Drop> drops, List<Purge> purges) {
+    /** Returns one purge for each set of drops that overlap, directly or through others. */
+    static List<Purge> combine(List<Drop> all) {
+        List<Purge> purges = new ArrayList<>();
+        List<Drop> drops = new ArrayList<>(all);
         drops.sort(
                 (one, other) -> Bounds.compare(one.range().from(), other.range().from()));
         for (int first = 0, end; first < drops.size(); first = end) {
@@ -97,6 +99,7 @@ final class PurgeQueue {
             members.sort(Comparator.comparingLong(Drop::sequence));
             purges.add(new Purge(members));
         }
+        return purges;
     }
 
     /** In the order in which they began. Must not be modified. */

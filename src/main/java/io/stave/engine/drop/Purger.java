@@ -129,6 +129,17 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
     }
 
     @Override
+    public Forecast forecast() {
+        lock.lock();
+        try {
+            ensureOpen(); // a close waits for the lock before it frees the keydir
+            return PurgeForecast.of(reads, context.queries(), store.settings().dropStepKeys());
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @Override
     public void release() {
         boolean unused = run(Mode.BEFORE_MERGE);
     }

@@ -3,6 +3,7 @@ package io.stave.engine.merge;
 import io.stave.DiskRoom.Level;
 import io.stave.MergePlan;
 import io.stave.MergePolicy;
+import io.stave.SegmentStats;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.DiskSpace.MergeRoom;
 import io.stave.engine.disk.MergeSpace;
@@ -51,8 +52,43 @@ public final class MergeInputs {
 
     /** Plans a manual merge of the chosen segments, or of all if {@code chosen} is null. */
     MergePlan planManual(@Nullable Collection<Long> chosen) {
+        return planManual(chosen, candidates(retainAfter(), id -> null));
+    }
+
+    /** The same, as if the drops had been dealt with. Only a merge of all segments finishes them. */
+    MergePlan planManual(@Nullable Collection<Long> chosen, UnfinishedDrops.Forecast drops) {
+        List<Candidate> candidates = new ArrayList<>();
+        for (Candidate now : candidates(retainAfter(), id -> null)) {
+            long garbage = Math.min(
+                    drops.garbage().getOrDefault((int) now.id(), 0L),
+                    now.stats().liveBytes());
+            boolean refused = chosen != null || drops.homes().contains(now.id());
+            candidates.add(new Candidate(
+                    withGarbage(now.stats(), garbage),
+                    now.tombstones(),
+                    now.standalone(),
+                    refused ? now.refused() : null));
+        }
+        return planManual(chosen, candidates);
+    }
+
+    private static SegmentStats withGarbage(SegmentStats stats, long bytes) {
+        return new SegmentStats(
+                stats.id(),
+                stats.fileName(),
+                stats.state(),
+                stats.length(),
+                stats.liveBytes() - bytes,
+                stats.deadBytes() + bytes,
+                stats.expiredBytes(),
+                stats.tombstoneBytes(),
+                stats.damaged(),
+                stats.minVersion(),
+                stats.maxVersion());
+    }
+
+    private MergePlan planManual(@Nullable Collection<Long> chosen, List<Candidate> candidates) {
         boolean compress = compression.compresses();
-        List<Candidate> candidates = candidates(retainAfter(), id -> null);
         List<Segment> withGain = of(MergePicker.manual(candidates, chosen, Set.of()));
         MergePlan plan = MergePicker.manual(candidates, chosen, compression.toRewrite(withGain));
         long growth = compress

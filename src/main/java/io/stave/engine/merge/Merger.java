@@ -221,8 +221,17 @@ public final class Merger {
         }
     }
 
-    /** Returns what {@link #merge} would do now. */
-    public MergePlan plan(@Nullable Collection<Long> chosen) {
+    /** Returns what {@link #merge} would do now, with the drops that it would finish. */
+    public MergePlan forecast(@Nullable Collection<Long> chosen) {
+        if (store.reads().drops().isEmpty()) {
+            return plan(chosen);
+        }
+        awaitKeydir.run();
+        sweeper.sweepAll();
+        return inputs.planManual(chosen, drops.forecast());
+    }
+
+    private MergePlan plan(@Nullable Collection<Long> chosen) {
         awaitKeydir.run();
         sweeper.sweepAll();
         return inputs.planManual(chosen);

@@ -1,7 +1,21 @@
 package io.stave.engine.merge;
 
-/** What an explicit merge needs from the drops. Both methods leave the keys that a snapshot sees. */
+import java.util.Map;
+import java.util.Set;
+
+/** What an explicit merge needs from the drops. All methods leave the keys that a snapshot sees. */
 public interface UnfinishedDrops {
+
+    /**
+     * What {@link #release} and {@link #finish} would achieve.
+     *
+     * @param garbage the live bytes that would become garbage, by the handle of their segment
+     * @param homes the ids of the segments that still could not be merged
+     */
+    record Forecast(Map<Integer, Long> garbage, Set<Long> homes) {}
+
+    /** Changes nothing. */
+    Forecast forecast();
 
     /** Turns the records that they hide into garbage. */
     void release();

@@ -57,6 +57,27 @@ class PurgerTest extends DropStores {
     }
 
     @Test
+    void planOfAMergeCountsTheDroppedKeysThatNoSnapshotSees() {
+        try (Stave store = open()) {
+            store.dropPrefix(bytes("x"));
+            fill(store, "a", 50, 300);
+            try (Snapshot seeing = store.snapshot()) {
+                fill(store, "b", 55, 300);
+                store.dropRange(null, null);
+
+                assertEquals(55 * 326, store.planMerge().reclaimableBytes(), 2000);
+                assertEquals(50, keys(seeing).size());
+            }
+            long planned = store.planMerge().reclaimableBytes();
+            long before = store.stats().space().diskBytes();
+            assertEquals(105, store.stats().keys(), "a plan changes nothing");
+
+            store.merge();
+            assertEquals(before - store.stats().space().diskBytes(), planned, 1000);
+        }
+    }
+
+    @Test
     void silentDropOfWholeSegmentsNeedsNoTombstones() {
         try (Stave store = open()) {
             fill(store, "a", 200, 300);

@@ -120,7 +120,9 @@ class SizeAfterDropTest extends DropStores {
         int[] reads = {0};
         int[] puts = {0};
         GateDirectory.Rule interleave = files.rule((operation, name, position, length) -> {
-            if (operation == FileOp.READ && Thread.currentThread() == counting && ++reads[0] % (readsToCount / 25) == 0) {
+            if (operation == FileOp.READ
+                    && Thread.currentThread() == counting
+                    && ++reads[0] % (readsToCount / 25) == 0) {
                 int number = puts[0]++;
                 CompletableFuture.runAsync(() -> {
                             StoreInternals.purge(store);
