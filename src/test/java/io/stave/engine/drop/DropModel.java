@@ -345,6 +345,7 @@ final class DropModel {
                     visible(now()).headMap(SPACE_KEYS).size(), store.space("a").size());
             assertEquals(
                     visible(now()).tailMap(SPACE_KEYS).size(), store.space("b").size());
+            assertEquals(visible(now()).size(), store.range(null, null).count());
         }
         for (Held<Snapshot> held : snapshots) {
             assertHoldsExactly(held.contents, held.view);

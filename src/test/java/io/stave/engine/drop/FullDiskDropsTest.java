@@ -136,7 +136,7 @@ class FullDiskDropsTest extends DropStores {
     void dropOfTheNewestKeysDoesNotShareTheirSegment() {
         try (Stave store = open(SMALL.segmentLength(64 << 10))) {
             store.dropPrefix(bytes("x")); // the first drop starts a segment anyway
-            int kept = fillDisk(store, "a", 400) - 130;
+            int kept = fillDisk(store, "a", 400) - 240;
             store.deleteRange(key("a", kept), null);
             store.merge();
             fillDisk(store, "b", 0);
