@@ -13,6 +13,7 @@ import io.stave.engine.format.segment.RecordSearch;
 import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentCompression;
 import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.format.segment.SegmentLink;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.format.segment.SegmentScanner;
 import io.stave.engine.io.RandomBytes;
@@ -24,6 +25,7 @@ import io.stave.engine.segments.MergedFile;
 import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -72,6 +74,9 @@ final class RebuildInspection {
     /** The leftovers that have lost bytes. */
     private final List<LostDrops.Missing> unreadable = new ArrayList<>();
 
+    /** The lengths that segments before the tail had according to their successors, by id. 0 if unknown. */
+    private final Map<Long, Long> linkedLengths = new HashMap<>();
+
     private long lastDropSequence;
 
     /** By sequence. A newer segment has the copy that an interrupted repair has made. */
@@ -118,6 +123,11 @@ final class RebuildInspection {
             }
         }
         Map<Long, LogPart> tail = tail(live);
+        for (FoundSegment segment : live.values()) {
+            if (!tail.containsKey(segment.id())) {
+                readLink(segment);
+            }
+        }
         for (FoundSegment segment : live.values()) {
             checkDescends(segment, live.headMap(segment.id(), false));
             inspect(segment, tail.get(segment.id()));
@@ -181,6 +191,15 @@ final class RebuildInspection {
         }
         return LogParts.of(directory, NO_CEILING, unsealed).stream()
                 .collect(Collectors.toMap(part -> part.segment().id(), part -> part));
+    }
+
+    private void readLink(FoundSegment segment) throws IOException {
+        SegmentHeader header = segment.header();
+        if (header != null && header.predecessorId() != 0) {
+            try (ReadableFile file = directory.open(segment.name())) {
+                linkedLengths.merge(header.predecessorId(), SegmentLink.predecessorLength(file, header), Math::max);
+            }
+        }
     }
 
     private long dataEnd(FoundSegment segment) throws IOException {
@@ -263,8 +282,9 @@ final class RebuildInspection {
         StoreId storeId = segment.storeId();
         long id = segment.id();
         try (ReadableFile file = directory.open(segment.name())) {
-            long length = segment.isSealed() ? segment.length() : file.length();
-            long end = part != null ? part.end() : segment.isLog() && !segment.isSealed() ? Salvage.WHOLE_FILE : length;
+            long known = knownLength(segment);
+            long length = known > 0 ? known : file.length();
+            long end = part != null ? part.end() : segment.isLog() && known == 0 ? Salvage.WHOLE_FILE : length;
             long[] saved = {0};
             ScanResult scan = scanner.scan(
                     file,
@@ -296,6 +316,11 @@ final class RebuildInspection {
         }
     }
 
+    /** Returns 0 if no hint, list or link has it. */
+    private long knownLength(FoundSegment segment) {
+        return segment.isSealed() ? segment.length() : linkedLengths.getOrDefault(segment.id(), 0L);
+    }
+
     private @Nullable String damage(FoundSegment segment, @Nullable LogPart part, ScanResult scan) throws IOException {
         if (segment.header() == null) {
             return "at offset 0: the header is damaged";
@@ -305,8 +330,8 @@ final class RebuildInspection {
                     ? "the log ends in a torn write"
                     : part.reason();
         }
-        boolean whole = segment.isSealed()
-                ? scan.end() == segment.length() && scan.digest() == segment.digest()
+        boolean whole = knownLength(segment) > 0
+                ? scan.end() == knownLength(segment) && (!segment.isSealed() || scan.digest() == segment.digest())
                 : scan.stop() == ScanResult.Stop.LIMIT || (segment.isLog() && scan.clean());
         return whole ? null : LogParts.damage(scan);
     }

@@ -9,6 +9,7 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
@@ -76,6 +77,31 @@ class LostDropTest extends RepairedStores {
 
         loseHint(disk, drop.segmentId());
         assertSuspects(drop.segmentId(), rebuild(disk));
+    }
+
+    @Test
+    void segmentThatEndsBeforeItsSuccessorsLinkSaysIsReported() throws IOException {
+        try (Stave store = open()) {
+            store.dropPrefix(bytes("z"));
+            fill(store, "a", 5, 10);
+            store.dropPrefix(bytes("a"));
+            fill(store, "b", 60, 76);
+        }
+        Drop drop = ManifestFile.read(disk).unfinishedDrops().get(1);
+        String home = SegmentNames.segment(drop.segmentId());
+        loseHint(disk, drop.segmentId());
+        assertEquals(List.of(), rebuild(copy()).damages());
+
+        byte[] whole = disk.content(home);
+        for (int length : new int[] {(int) drop.offset(), SegmentHeader.LENGTH}) {
+            byte[] cut = Arrays.copyOf(whole, length);
+            for (byte[] content : List.of(cut, Arrays.copyOf(cut, whole.length))) {
+                SimulatedDirectory damaged = copy();
+                damaged.damage(home, content);
+
+                assertSuspects(drop.segmentId(), rebuild(damaged));
+            }
+        }
     }
 
     @Test
