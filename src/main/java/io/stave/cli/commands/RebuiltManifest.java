@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param intactSegments the number of segments that are listed as they are
  * @param lastVersion new writes get higher versions than this
+ * @param missingSegments the number of lost segments whose keys are unknown
  */
 public record RebuiltManifest(
         String reason,
@@ -22,7 +23,8 @@ public record RebuiltManifest(
         long lastVersion,
         List<Rebuild.Leftover> leftovers,
         List<ReportedKey> undecided,
-        List<String> warnings) {
+        List<String> warnings,
+        int missingSegments) {
 
     static @Nullable RebuiltManifest of(RepairPlan plan, ByteEncoding encoding) {
         Rebuild rebuild = plan.rebuild();
@@ -35,7 +37,8 @@ public record RebuiltManifest(
                 plan.manifest().sequenceCeiling(),
                 rebuild.leftovers(),
                 ReportedKey.of(rebuild.undecided(), encoding),
-                rebuild.warnings());
+                rebuild.warnings(),
+                rebuild.missingSegments());
     }
 
     void show(ReportPrinter printer, ByteEncoding encoding) {

@@ -292,6 +292,7 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
         long unlisted = found.segments().stream()
                 .filter(segment -> segment.records() == null)
                 .count();
+        unlisted += found.manifest() == null ? 0 : found.manifest().missingSegments();
         if (unlisted > 0) {
             total += ", and unknown keys in " + Units.counted(unlisted, "segment");
         }

@@ -8,9 +8,10 @@ import java.util.List;
  * @param reason what is wrong with the old one
  * @param leftovers the segments that move to quarantine and are not listed
  * @param undecided the puts that an unrecorded merge has dropped, for a reason that no file has. They are left absent
+ * @param missingSegments the number of segments that are known to have existed, and of which not even a hint is left
  * @param warnings what the files cannot rule out
  */
-public record Rebuild(String reason, List<Leftover> leftovers, List<KeyRecord> undecided, List<String> warnings) {
+public record Rebuild(String reason, List<Leftover> leftovers, List<KeyRecord> undecided, int missingSegments, List<String> warnings) {
 
     /** A segment that is not part of the store, and why. */
     public record Leftover(String file, String reason) {}

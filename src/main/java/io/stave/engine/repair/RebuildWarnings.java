@@ -10,6 +10,8 @@ import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the signs that a rebuilt MANIFEST may differ from the lost one. */
@@ -27,6 +29,7 @@ final class RebuildWarnings {
 
     private final List<LostDrops.Missing> gaps = new ArrayList<>();
     private boolean unrecordedMerge;
+    private long lastLogId;
 
     RebuildWarnings(StoreDirectory directory, SegmentDiscovery files) {
         this.directory = directory;
@@ -37,6 +40,7 @@ final class RebuildWarnings {
 
     /** Takes each segment with records in id order, and the highest sequence of those before it. */
     void found(FoundSegment segment, long lastSequence) {
+        lastLogId = segment.isLog() ? segment.id() : lastLogId;
         if (segment.isOutput() && segment.id() > recordedIds) {
             unrecordedMerge = true;
             if (merged == null) {
@@ -72,14 +76,30 @@ final class RebuildWarnings {
     }
 
     private List<LostDrops.Missing> withoutFile() throws IOException {
-        List<LostDrops.Missing> missing = new ArrayList<>(gaps);
+        Map<Long, LostDrops.Missing> missing = new TreeMap<>();
+        gaps.forEach(gap -> missing.put(gap.id(), gap));
         for (ListedSegment listed : merged == null ? List.<ListedSegment>of() : merged.segments()) {
             String name = SegmentNames.segment(listed.id());
             if ((listed.isSealed() || listed.length() > SegmentHeader.LENGTH) && !directory.exists(name)) {
-                missing.add(new LostDrops.Missing(listed.id(), name));
+                missing.put(listed.id(), new LostDrops.Missing(listed.id(), name));
             }
         }
-        return missing;
+        return List.copyOf(missing.values());
+    }
+
+    /**
+     * Returns the name of the segment that was to take the writes after the last merge, if it is gone and none follows.
+     * A close deletes it if it is still empty.
+     */
+    private @Nullable String vanishedEnd() throws IOException {
+        for (ListedSegment listed : merged == null ? List.<ListedSegment>of() : merged.segments()) {
+            String name = SegmentNames.segment(listed.id());
+            boolean unused = !listed.isSealed() && listed.length() <= SegmentHeader.LENGTH;
+            if (unused && listed.id() > lastLogId && !directory.exists(name)) {
+                return name;
+            }
+        }
+        return null;
     }
 
     List<String> list(List<Damage> damages, List<String> mayHaveHeldDrops) throws IOException {
@@ -97,6 +117,11 @@ final class RebuildWarnings {
         if (!missing.isEmpty()) {
             warnings.add("segments are missing: " + String.join(", ", missing)
                     + ". Records that no other file has are lost, and older or deleted values may be back");
+        }
+        String end = vanishedEnd();
+        if (end != null) {
+            warnings.add(end + " does not exist, which is normal if the log had not reached it."
+                    + " Otherwise the newest writes are lost, and the keys that they deleted or dropped are back");
         }
         if (damages.stream().anyMatch(damage -> damage.cut() != null)) {
             warnings.add("without the MANIFEST and a hint, damage after the last sync marker looks like a torn tail."

@@ -16,6 +16,7 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.RepairPlan;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -57,7 +58,28 @@ class LostDropTest extends RepairedStores {
         assertSuspects(home, rebuild(copy()));
 
         loseHint(disk, home);
-        assertEquals(1, rebuild(disk).mayHaveHeldDrops().size());
+        RepairPlan plan = rebuild(disk);
+        assertEquals(1, plan.mayHaveHeldDrops().size());
+        assertEquals(1, plan.rebuild().missingSegments());
+    }
+
+    @Test
+    void lostEndOfTheLogIsReportedIfTheLastMergeHadListedIt() throws IOException {
+        try (Stave store = open()) {
+            fill(store, "a", 10, 300);
+            fill(store, "a", 10, 300); // so that the next segment is created
+            store.merge();
+            store.put(bytes("later"), new byte[1]);
+        }
+        assertEquals(List.of(), rebuild(copy()).rebuild().warnings());
+        long last = ManifestFile.read(disk).segments().stream()
+                .max(Comparator.comparingLong(ListedSegment::maxSequence))
+                .orElseThrow()
+                .id();
+        disk.delete(SegmentNames.segment(last));
+        loseHint(disk, last);
+
+        assertTrue(rebuild(disk).rebuild().warnings().toString().contains(SegmentNames.segment(last)));
     }
 
     @Test
