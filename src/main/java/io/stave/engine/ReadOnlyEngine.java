@@ -5,6 +5,7 @@ import io.stave.MergePlan;
 import io.stave.Options;
 import io.stave.ReadOnlyStave;
 import io.stave.RecoveryReport;
+import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StoreIOException;
@@ -24,6 +25,7 @@ import io.stave.engine.segments.Drops;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.LongPredicate;
 
@@ -137,7 +139,12 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
     @Override
     public MergePlan planMerge() {
         StackGuard.ensureRoom();
-        return MergePicker.manual(visibleStats().segments());
+        return planMerge(visibleStats().segments());
+    }
+
+    /** The same for these statistics of its segments. */
+    public MergePlan planMerge(List<SegmentStats> segments) {
+        return MergePicker.manual(segments, store.retainAfter());
     }
 
     @Override

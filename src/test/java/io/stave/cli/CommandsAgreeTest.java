@@ -84,6 +84,20 @@ class CommandsAgreeTest {
         }
     }
 
+    @Test
+    void forecastLeavesOutTheTombstonesThatFollowersNeed() {
+        try (Stave open = Stave.open(store, Options.defaults().durability(Durability.OS))) {
+            open.merge();
+            open.changes(new byte[0]).after(0).close();
+            assertTrue(open.deletePrefix(bytes("kept/")) > 0);
+            open.merge();
+            assertTrue(open.stats().space().tombstoneBytes() > 0);
+        }
+        for (String json : List.of(run("info", "--json"), run("merge", "--dry-run", "--json"))) {
+            assertEquals(List.of(0L), numbers("reclaimableBytes", json));
+        }
+    }
+
     private static byte[] bytes(String text) {
         return text.getBytes(UTF_8);
     }

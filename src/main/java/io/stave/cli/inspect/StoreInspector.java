@@ -135,14 +135,14 @@ public final class StoreInspector {
                 entries == null ? null : entries.found(),
                 entries == null ? blobs.files() : blobs.all(null),
                 drops,
-                planMerge(stats),
+                planMerge(opened, stats),
                 recovery,
                 List.copyOf(anomalies));
     }
 
     /** Like {@link ReadOnlyStave#planMerge}, but skips the segments in which the walk has found damage. */
-    private MergePlan planMerge(Stats stats) {
-        return MergePicker.manual(
+    private MergePlan planMerge(ReadOnlyStave store, Stats stats) {
+        return ((ReadOnlyEngine) store).planMerge(
                 stats.segments().stream().map(this::markIfDamaged).toList());
     }
 

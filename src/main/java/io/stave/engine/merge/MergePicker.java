@@ -140,10 +140,14 @@ public final class MergePicker {
         }
     }
 
-    /** Plans a manual merge of a store that has not been merged since it was opened. */
-    public static MergePlan manual(List<SegmentStats> segments) {
+    /**
+     * Plans a manual merge of a store that has not been merged since it was opened.
+     *
+     * @param retainAfter the sequence after which deletes are retained for the change feed
+     */
+    public static MergePlan manual(List<SegmentStats> segments, long retainAfter) {
         List<Candidate> candidates = segments.stream()
-                .map(stats -> new Candidate(stats, Tombstones.DUE, false, null))
+                .map(stats -> new Candidate(stats, stats.maxVersion() > retainAfter ? Tombstones.RETAINED : Tombstones.DUE, false, null))
                 .toList();
         return manual(candidates, null, Set.of());
     }

@@ -32,6 +32,7 @@ import io.stave.engine.read.ReadPath;
 import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.recovery.OrphanFiles;
 import io.stave.engine.recovery.UnsealedLog;
+import io.stave.engine.segments.ChangeRetention;
 import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.StoreFiles;
@@ -42,6 +43,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A read-only store that follows a live writer, like a RocksDB secondary instance. It exposes a succession of
@@ -81,6 +83,7 @@ public final class SecondaryStore {
     public final ExpiryClock clock;
     private final BlobFiles blobFiles;
     private final EngineSettings settings;
+    private final @Nullable Duration keepChanges;
 
     private final Mutex refreshLock = new Mutex(LockRank.JOB);
     private volatile SecondaryView view;
@@ -115,7 +118,7 @@ public final class SecondaryStore {
             ManifestPoller manifests,
             LogTailer log,
             SecondaryView view,
-            ExpiryClock clock,
+            Options options,
             EngineSettings settings) {
         this.directory = directory;
         this.events = events;
@@ -125,7 +128,8 @@ public final class SecondaryStore {
         this.log = log;
         this.view = view;
 
-        this.clock = clock;
+        this.clock = ExpiryClock.of(options.clock());
+        this.keepChanges = options.keepChanges();
         this.settings = settings;
         this.firstLoad = view.load();
         this.blobFiles = new BlobFiles(directory, events, true);
@@ -208,7 +212,7 @@ public final class SecondaryStore {
                         manifests,
                         log,
                         view,
-                        ExpiryClock.of(options.clock()),
+                        options,
                         settings);
                 view.load().start(store::loadFailed);
                 return store;
@@ -417,6 +421,13 @@ public final class SecondaryStore {
         } finally {
             refreshLock.unlock();
         }
+    }
+
+    /** Returns the sequence after which a writer with the same options would retain deletes in a merge. */
+    public long retainAfter() {
+        SecondaryView current = view();
+        return new ChangeRetention(keepChanges, clock, current.manifest().retention(), current.version())
+                .retainAfter(current.version());
     }
 
     public long version() {
