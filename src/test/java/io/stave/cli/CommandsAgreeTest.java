@@ -98,6 +98,19 @@ class CommandsAgreeTest {
         }
     }
 
+    @Test
+    void forecastMentionsTheBlobsOfDroppedKeys() throws IOException {
+        try (Stave open = Engine.open(RealDirectory.open(store), Options.defaults().blobThreshold(4096), EngineSettings.INLINE)) {
+            open.put(bytes("file/1"), new byte[100 << 10]);
+            open.put(bytes("other"), new byte[50 << 10]);
+            open.dropPrefix(bytes("file/"));
+        }
+        for (String text : List.of(run("info"), report())) {
+            assertTrue(text.contains("It would also delete 1 blob file of about 100."), text);
+        }
+        assertTrue(run("merge", "--dry-run").contains("Blob files are not counted"));
+    }
+
     private static byte[] bytes(String text) {
         return text.getBytes(UTF_8);
     }

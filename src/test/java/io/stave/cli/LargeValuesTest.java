@@ -136,7 +136,7 @@ class LargeValuesTest {
         for (String command : List.of("verify", "info")) {
             CommandResult run = CommandResult.of(command, store);
             assertEquals(0, run.code(), run.out());
-            assertTrue(run.out().contains("1 file of 5.0 KiB that no record refers to"), run.out());
+            assertTrue(run.out().contains("1 file of 5.0 KiB that no live record refers to"), run.out());
             assertTrue(run.out().contains("1 pending upload, 512 B received"), run.out());
         }
     }

@@ -7,6 +7,7 @@ import io.stave.SegmentStats;
 import io.stave.Stave;
 import io.stave.cli.common.CompressionOption;
 import io.stave.cli.common.ReportingCommand;
+import io.stave.cli.inspect.BlobFindings;
 import io.stave.cli.terminal.Bars;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ProgressReporter;
@@ -16,6 +17,7 @@ import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.TextTable;
 import io.stave.cli.terminal.Units;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.segments.StoreFiles;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -101,9 +103,17 @@ public final class MergeCommand extends ReportingCommand<MergeCommand.Outcome> {
         if (unfinishedDrops > 0) {
             printer.line("The garbage includes the keys of " + Units.counted(unfinishedDrops, "unfinished drop") + ".");
         }
+        if (outcome.plan() != null && hasBlobs()) {
+            printer.line(BlobFindings.NOT_IN_PLAN);
+        }
         if (outcome.done() != null) {
             show(outcome.done(), printer);
         }
+    }
+
+    private boolean hasBlobs() {
+        String[] blobs = store().toFile().list((directory, name) -> StoreFiles.kindOf(name) == StoreFiles.Kind.BLOB);
+        return blobs != null && blobs.length > 0;
     }
 
     private static void show(MergePlan plan, ReportPrinter printer) {

@@ -29,8 +29,26 @@ public record BlobFindings(
         @Nullable Long damaged,
         List<PendingUpload> uploads) {
 
+    public static final String NOT_IN_PLAN =
+            "Blob files are not counted. 'stave info' without --quick shows those that a merge would delete.";
+
     /** A resumable upload, with the chunks and bytes received so far. */
     public record PendingUpload(long id, Instant begun, int chunks, long bytes) {}
+
+    /** Returns a sentence on the blobs that a merge deletes in addition to what its plan counts, or null. */
+    public static @Nullable String freedByMerge(@Nullable BlobFindings found) {
+        if (found == null || found.files == 0) {
+            return null;
+        }
+        if (found.live == null || found.liveBytes == null) {
+            return NOT_IN_PLAN;
+        }
+        long files = found.files - found.live;
+        return files <= 0
+                ? null
+                : "It would also delete " + Units.counted(files, "blob file") + " of about "
+                        + Units.bytes(Math.max(0, found.fileBytes - found.liveBytes)) + ".";
+    }
 
     /** Formats the findings; empty if the store has no blobs. */
     static List<String> lines(@Nullable BlobFindings found, Style style) {
@@ -49,8 +67,7 @@ public record BlobFindings(
         Long orphanBytes = found.orphanBytes();
         if (orphans != null && orphanBytes != null && orphans > 0) {
             lines.add(style.dim(Units.counted(orphans, "file") + " of " + Units.bytes(orphanBytes)
-                    + " that no record refers to: either just written, or left by a crash, in which case the next open for writing deletes "
-                    + (orphans == 1 ? "it" : "them")));
+                    + " that no live record refers to: dropped, left by a crash, or just written. 'stave merge' deletes those that are not needed"));
         }
         if (!found.uploads().isEmpty()) {
             long arrived =

@@ -240,10 +240,14 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
         MergePlan plan = found.merge();
         printer.heading("merge");
         if (plan.isEmpty()) {
-            printer.line("'stave merge' would free nothing");
+            printer.line("'stave merge' would free nothing" + (found.blobs() == null ? "" : " in the segments"));
         } else {
             printer.line("'stave merge' would free " + printer.style().bold(Units.bytes(plan.reclaimableBytes()))
                     + ", and copy " + Units.bytes(plan.liveBytes()));
+        }
+        String blobs = BlobFindings.freedByMerge(found.blobs());
+        if (blobs != null) {
+            printer.line(blobs);
         }
         String skipped = found.skippedByMerge();
         if (skipped != null) {

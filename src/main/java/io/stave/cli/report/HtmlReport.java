@@ -6,6 +6,7 @@ import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.Json;
 import io.stave.cli.common.KeySpaces;
 import io.stave.cli.inspect.Anomaly;
+import io.stave.cli.inspect.BlobFindings;
 import io.stave.cli.inspect.DropFindings;
 import io.stave.cli.inspect.ImageFindings;
 import io.stave.cli.inspect.RecordHistogram;
@@ -200,9 +201,13 @@ final class HtmlReport {
         MergePlan plan = found.merge();
         page.raw("<section class=\"card\"><h2>What a merge would free</h2>");
         if (plan.isEmpty()) {
-            page.raw("<p>Nothing.</p>");
+            page.element("p", found.blobs() == null ? "Nothing." : "Nothing in the segments.");
         } else {
             mergeBars(plan);
+        }
+        String blobs = BlobFindings.freedByMerge(found.blobs());
+        if (blobs != null) {
+            page.element("p", blobs);
         }
         String skipped = found.skippedByMerge();
         if (skipped != null) {
