@@ -405,9 +405,10 @@ public interface Stave extends StaveReader {
      * as durable as any other. Later puts in the range survive, and older snapshots keep their keys. For conflicts, it
      * writes every key in the range.
      *
-     * <p>The keys' memory and disk space are freed in the background, but usually not while an older snapshot or
-     * transaction handle is open. The call waits while 1,024 drops, or 256 KiB of their bounds, are unfinished. From
-     * half of that on, they are finished in spite of snapshots, which then track their keys like deleted ones.
+     * <p>The keys' memory and disk space are freed in the background, except for those that an older snapshot or
+     * transaction handle sees. The call waits while 1,024 drops, or 256 KiB of their bounds, are unfinished, not
+     * counting one large batch. If snapshots hold up half that many, or too much garbage, the smallest drops are
+     * finished in spite of them. The snapshots then track their keys like deleted ones.
      *
      * <p>If the store {@linkplain Options#keepChanges(java.time.Duration) keeps changes}, its change feed delivers a
      * delete for each key when the drop is finished. Otherwise, and on a nearly full disk, consumers from before the

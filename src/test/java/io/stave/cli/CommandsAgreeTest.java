@@ -100,7 +100,8 @@ class CommandsAgreeTest {
 
     @Test
     void forecastMentionsTheBlobsOfDroppedKeys() throws IOException {
-        try (Stave open = Engine.open(RealDirectory.open(store), Options.defaults().blobThreshold(4096), EngineSettings.INLINE)) {
+        try (Stave open =
+                Engine.open(RealDirectory.open(store), Options.defaults().blobThreshold(4096), EngineSettings.INLINE)) {
             open.put(bytes("file/1"), new byte[100 << 10]);
             open.put(bytes("other"), new byte[50 << 10]);
             open.dropPrefix(bytes("file/"));

@@ -66,8 +66,10 @@ public record BlobFindings(
         Long orphans = found.orphans();
         Long orphanBytes = found.orphanBytes();
         if (orphans != null && orphanBytes != null && orphans > 0) {
-            lines.add(style.dim(Units.counted(orphans, "file") + " of " + Units.bytes(orphanBytes)
-                    + " that no live record refers to: dropped, left by a crash, or just written. 'stave merge' deletes those that are not needed"));
+            lines.add(
+                    style.dim(
+                            Units.counted(orphans, "file") + " of " + Units.bytes(orphanBytes)
+                                    + " that no live record refers to: dropped, left by a crash, or just written. 'stave merge' deletes those that are not needed"));
         }
         if (!found.uploads().isEmpty()) {
             long arrived =

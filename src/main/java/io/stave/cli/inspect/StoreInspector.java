@@ -20,7 +20,6 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.KeyHash;
-import io.stave.engine.merge.MergePicker;
 import io.stave.engine.segments.SegmentHint;
 import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
@@ -142,8 +141,8 @@ public final class StoreInspector {
 
     /** Like {@link ReadOnlyStave#planMerge}, but skips the segments in which the walk has found damage. */
     private MergePlan planMerge(ReadOnlyStave store, Stats stats) {
-        return ((ReadOnlyEngine) store).planMerge(
-                stats.segments().stream().map(this::markIfDamaged).toList());
+        return ((ReadOnlyEngine) store)
+                .planMerge(stats.segments().stream().map(this::markIfDamaged).toList());
     }
 
     private SegmentStats markIfDamaged(SegmentStats segment) {

@@ -147,7 +147,8 @@ public final class MergePicker {
      */
     public static MergePlan manual(List<SegmentStats> segments, long retainAfter) {
         List<Candidate> candidates = segments.stream()
-                .map(stats -> new Candidate(stats, stats.maxVersion() > retainAfter ? Tombstones.RETAINED : Tombstones.DUE, false, null))
+                .map(stats -> new Candidate(
+                        stats, stats.maxVersion() > retainAfter ? Tombstones.RETAINED : Tombstones.DUE, false, null))
                 .toList();
         return manual(candidates, null, Set.of());
     }

@@ -204,16 +204,7 @@ public final class SecondaryStore {
                 mappedSegments.keepMapped(view.mappings());
                 view.load().opened(load.report(view, Duration.ofNanos(System.nanoTime() - started)));
                 SecondaryStore store = new SecondaryStore(
-                        directory,
-                        events,
-                        hash,
-                        reclaimer,
-                        epoch,
-                        manifests,
-                        log,
-                        view,
-                        options,
-                        settings);
+                        directory, events, hash, reclaimer, epoch, manifests, log, view, options, settings);
                 view.load().start(store::loadFailed);
                 return store;
             }

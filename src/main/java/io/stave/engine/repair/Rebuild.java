@@ -11,7 +11,12 @@ import java.util.List;
  * @param missingSegments the number of segments that are known to have existed, and of which not even a hint is left
  * @param warnings what the files cannot rule out
  */
-public record Rebuild(String reason, List<Leftover> leftovers, List<KeyRecord> undecided, int missingSegments, List<String> warnings) {
+public record Rebuild(
+        String reason,
+        List<Leftover> leftovers,
+        List<KeyRecord> undecided,
+        int missingSegments,
+        List<String> warnings) {
 
     /** A segment that is not part of the store, and why. */
     public record Leftover(String file, String reason) {}

@@ -152,7 +152,12 @@ final class RebuildInspection {
         missing.addAll(warnings.missing());
         List<String> lostDrops = LostDrops.find(directory, files, union, merged, missing);
         return plan.with(
-                        new Rebuild(reason, List.copyOf(leftovers), undecided, warnings.missing().size(), warnings.list(damages, lostDrops)),
+                        new Rebuild(
+                                reason,
+                                List.copyOf(leftovers),
+                                undecided,
+                                warnings.missing().size(),
+                                warnings.list(damages, lostDrops)),
                         puts.stream().filter(put -> !merges.wasDropped(put)).toList())
                 .withLostDrops(lostDrops);
     }

@@ -67,7 +67,7 @@ class LostDropTest extends RepairedStores {
     void lostEndOfTheLogIsReportedIfTheLastMergeHadListedIt() throws IOException {
         try (Stave store = open()) {
             fill(store, "a", 10, 300);
-            fill(store, "a", 10, 300); // so that the next segment is created
+            fill(store, "a", 1, 1); // so that the next segment is created
             store.merge();
             store.put(bytes("later"), new byte[1]);
         }
