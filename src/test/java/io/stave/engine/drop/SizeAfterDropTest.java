@@ -13,6 +13,7 @@ import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.common.IndexMemory;
 import io.stave.engine.common.IndexSettings;
+import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
 import java.time.Duration;
@@ -110,6 +111,24 @@ class SizeAfterDropTest extends DropStores {
 
         table.dropRange(null, row(4100));
         assertCheap(KEYS - 4100);
+    }
+
+    @Test
+    void keyWhoseTombstoneIsWrittenButNotPublishedIsSubtracted() throws Exception {
+        fillAndCount(WriteOptions.defaults());
+        store.put(bytes("starts the segment"), new byte[1]);
+        table.dropRange(null, row(10));
+        GateDirectory.Gate sync = files.hold(FileOp.FORCE, GateDirectory::segment);
+        Background<?> delete = Background.run(() ->
+                store.apply(new Batch().delete(table, row(5)), WriteOptions.defaults().durability(Durability.SYNC)));
+        sync.awaitArrivals(1);
+
+        long size = table.size();
+        files.open(sync);
+        delete.join();
+
+        assertEquals(KEYS - 10, size);
+        assertEquals(KEYS - 10, table.size());
     }
 
     @Test

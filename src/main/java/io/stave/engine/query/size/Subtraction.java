@@ -67,7 +67,7 @@ final class Subtraction {
     }
 
     /**
-     * Reads the next keys that have a hidden put on disk.
+     * Reads the next keys that have a record on disk. That includes tombstones, which may not be published yet.
      *
      * @param olderDrop returns a drop that covers a key and is older than all of these, or null
      */
@@ -83,12 +83,7 @@ final class Subtraction {
                             range,
                             olderDrop.apply(range.from()),
                             segment -> segment.minSequence() < sequence,
-                            record -> {
-                                if (step.cost++ >= STEP_KEYS) {
-                                    return false;
-                                }
-                                return record.tombstone() || step.keys.add(KeyBytes.of(record.key()));
-                            });
+                            record -> step.cost++ < STEP_KEYS && step.keys.add(KeyBytes.of(record.key())));
             step.to = stop == null || range.isEmpty() ? null : new Position(i, stop);
             step.cost += SEEK_KEYS;
         }
