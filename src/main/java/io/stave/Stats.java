@@ -228,7 +228,7 @@ public record Stats(
      * @param count the number of live blobs, including expired ones that have not been found yet
      * @param bytes their total length
      * @param pinnedBytes total length of obsolete blobs that snapshots or checkpoints still hold. Their files are
-     *     deleted when the last holder finishes
+     *     deleted when the last holder finishes. Those of a drop that a snapshot delays also still count as live
      * @since 0.1
      */
     public record Blobs(long count, long bytes, long pinnedBytes) {}

@@ -47,12 +47,13 @@ final class HiddenKeys {
      * The puts that were left in the keydir because a snapshot sees them.
      *
      * @param bytes their total length, without those that an older drop counts
+     * @param blobBytes the same for their blobs
      */
-    record Withheld(long keys, long bytes, long newestSequence) {
-        static final Withheld NONE = new Withheld(0, 0, 0);
+    record Withheld(long keys, long bytes, long blobBytes, long newestSequence) {
+        static final Withheld NONE = new Withheld(0, 0, 0, 0);
 
         Withheld plus(Withheld other) {
-            return new Withheld(keys + other.keys, bytes + other.bytes, Math.max(newestSequence, other.newestSequence));
+            return new Withheld(keys + other.keys, bytes + other.bytes, blobBytes + other.blobBytes, Math.max(newestSequence, other.newestSequence));
         }
     }
 
@@ -130,7 +131,7 @@ final class HiddenKeys {
     }
 
     /** Leaves out the keys whose removal from the keydir would take an undo entry. */
-    void withhold(SeenRecords seen, ReadPath reads) {
+    void withhold(SeenRecords seen, ReadPath reads, KeydirUpdater keydir) {
         Location at = new Location();
         puts.removeIf(put -> {
             if (!seen.include(put.key, put.sequence) || !isInKeydir(put, reads, at)) {
@@ -140,7 +141,7 @@ final class HiddenKeys {
             boolean counted = older != null
                     && put.sequence < older.sequence()
                     && older.range().contains(put.key.array());
-            withheld = withheld.plus(new Withheld(1, counted ? 0 : put.length, put.sequence));
+            withheld = withheld.plus(new Withheld(1, counted ? 0 : put.length, counted ? 0 : keydir.blobLength(at), put.sequence));
             return true;
         });
     }

@@ -116,7 +116,7 @@ final class Pass {
         try {
             HiddenKeys step = HiddenKeys.find(context.queries.keys(), purge, stepKeys);
             if (!policy.ignoresSnapshots(purge)) {
-                step.withhold(snapshots.seenBefore(purge.oldest().sequence()), reads);
+                step.withhold(snapshots.seenBefore(purge.oldest().sequence()), reads, context.keydir);
             }
             if (!take(purge, step)) {
                 return false;

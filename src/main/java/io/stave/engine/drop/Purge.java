@@ -203,7 +203,7 @@ final class Purge {
         if (homes.isEmpty()) {
             homes = Drops.homes(drops);
         }
-        return new DelayedDrop(newest().sequence(), withheld.bytes(), homes);
+        return new DelayedDrop(newest().sequence(), withheld.bytes(), withheld.blobBytes(), homes);
     }
 
     /** Whether the walk has ended, but has withheld keys. */

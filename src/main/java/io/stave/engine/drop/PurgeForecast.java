@@ -6,6 +6,7 @@ import io.stave.engine.query.Queries;
 import io.stave.engine.query.snapshot.SeenRecords;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.Drops;
+import io.stave.engine.write.KeydirUpdater;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -17,7 +18,7 @@ final class PurgeForecast {
 
     private PurgeForecast() {}
 
-    static Forecast of(ReadPath reads, Queries queries, int stepKeys) {
+    static Forecast of(ReadPath reads, Queries queries, KeydirUpdater keydir, int stepKeys) {
         List<Drop> drops = reads.drops().list();
         Map<Integer, Long> garbage = new HashMap<>();
         Set<Long> homes = new HashSet<>();
@@ -26,7 +27,7 @@ final class PurgeForecast {
             SeenRecords seen = queries.snapshots().seenBefore(purge.newest().sequence());
             while (!purge.isPostponed() && purge.phase() != Purge.Phase.FINISHED) {
                 HiddenKeys step = HiddenKeys.find(queries.keys(), purge, stepKeys);
-                step.withhold(seen, reads);
+                step.withhold(seen, reads, keydir);
                 step.addLiveBytes(reads, garbage);
                 purge.wrote(step);
             }

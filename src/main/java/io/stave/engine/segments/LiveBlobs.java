@@ -78,6 +78,17 @@ public final class LiveBlobs {
         }
     }
 
+    /** Returns the length of the blob that a live record refers to, or 0. */
+    public long lengthAt(Location location) {
+        mutex.lock();
+        try {
+            Live live = byLocation.get(place(location.segment, location.offset));
+            return live == null ? 0 : live.blob.length();
+        } finally {
+            mutex.unlock();
+        }
+    }
+
     /** Called before the keydir is repointed to a copy of a record. Returns whether the record refers to a blob. */
     public boolean addCopy(Location original, int handle, int offset) {
         mutex.lock();

@@ -60,7 +60,7 @@ public final class StatsReport {
                 pinned.segmentBytes(segment -> true)
                         + merger.undeletedBytes()
                         + queries.snapshots().delayedBytes(),
-                blobs.stats(pinned.blobBytes()),
+                blobs.stats(pinned.blobBytes() + queries.snapshots().delayedBlobBytes()),
                 writeQueue.lastSequence(),
                 writeQueue.asyncBytes(),
                 new Stats.Commits(

@@ -220,6 +220,11 @@ public final class KeydirUpdater {
         return swept;
     }
 
+    /** Returns the length of the blob that a location from the keydir refers to, or 0. Thread-safe. */
+    public long blobLength(Location at) {
+        return refersToBlob(at) ? blobs.lengthAt(at) : 0;
+    }
+
     /** Whether blobs have lost their last reference, and wait for an fsync of the log. Thread-safe. */
     public boolean hasUnreferencedBlobs() {
         return blobs.anyUnreferenced();

@@ -146,6 +146,20 @@ class SnapshotDropsTest extends DropStores {
         }
     }
 
+    @Test
+    void droppedBlobThatASnapshotSeesIsPinned() {
+        try (Stave store = open(disk, OPTIONS.blobThreshold(400))) {
+            store.put(bytes("a"), new byte[5000]);
+            Snapshot before = store.snapshot();
+            store.dropPrefix(bytes("a"));
+            purge(store);
+            assertEquals(5000, store.stats().blobs().pinnedBytes());
+
+            before.close();
+            assertEquals(0, store.stats().blobs().pinnedBytes());
+        }
+    }
+
     private void assertNoKeyReturns() {
         try (Stave recovered = open(disk.afterCrash(CrashState.everything()), OPTIONS)) {
             assertEquals(List.of(), keys(recovered));

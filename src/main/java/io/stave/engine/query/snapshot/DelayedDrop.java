@@ -11,9 +11,10 @@ import java.util.Set;
  *
  * @param sequence the drop's. Only snapshots with a lower one hold it up
  * @param recordBytes the total length of the dropped records that they see
+ * @param blobBytes the total length of the blobs of those records
  * @param homes the ids of the segments that cannot be merged meanwhile
  */
-public record DelayedDrop(long sequence, long recordBytes, Set<Long> homes) {
+public record DelayedDrop(long sequence, long recordBytes, long blobBytes, Set<Long> homes) {
 
     /** Returns the garbage in the homes of these drops, in bytes. */
     public static long garbageInHomes(Collection<DelayedDrop> drops, LiveSegments segments) {

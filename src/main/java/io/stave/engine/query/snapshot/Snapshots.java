@@ -376,9 +376,23 @@ public final class Snapshots {
         return delayedBytes(oldestSequence);
     }
 
-    private long delayedBytes(long snapshotSequence) {
+    /** The total length of the dropped blobs that snapshots still see. */
+    public long delayedBlobBytes() {
+        long bytes = 0;
+        for (DelayedDrop drop : delayedBy(oldestSequence)) {
+            bytes += drop.blobBytes();
+        }
+        return bytes;
+    }
+
+    private List<DelayedDrop> delayedBy(long snapshotSequence) {
         List<DelayedDrop> later = new ArrayList<>(delayedDrops);
         later.removeIf(drop -> drop.sequence() <= snapshotSequence);
+        return later;
+    }
+
+    private long delayedBytes(long snapshotSequence) {
+        List<DelayedDrop> later = delayedBy(snapshotSequence);
         long bytes = DelayedDrop.garbageInHomes(later, store.segments());
         for (DelayedDrop drop : later) {
             bytes += drop.recordBytes();
