@@ -44,6 +44,7 @@ final class WaitPolicy {
     private final boolean automaticMerges;
     private final Mode mode;
     private @Nullable DiskRoom room;
+    private long spentBytes;
 
     WaitPolicy(EngineContext store, Snapshots snapshots, boolean automaticMerges, Mode mode) {
         this.store = store;
@@ -85,7 +86,12 @@ final class WaitPolicy {
 
     /** Whether the tombstones of a step should wait for merges, which may make them unnecessary. */
     boolean mustWait(Purge purge, HiddenKeys.Cost cost) {
-        room = null; // tombstones may have been written since
+        // A reading of the free space takes system calls, so it is reused until half of it may be spent.
+        spentBytes += cost.bytes();
+        if (room != null && spentBytes > room.spareBytes() / 2) {
+            room = null;
+            spentBytes = cost.bytes();
+        }
         return isWaiting(purge, cost);
     }
 
