@@ -53,7 +53,11 @@ final class HiddenKeys {
         static final Withheld NONE = new Withheld(0, 0, 0, 0);
 
         Withheld plus(Withheld other) {
-            return new Withheld(keys + other.keys, bytes + other.bytes, blobBytes + other.blobBytes, Math.max(newestSequence, other.newestSequence));
+            return new Withheld(
+                    keys + other.keys,
+                    bytes + other.bytes,
+                    blobBytes + other.blobBytes,
+                    Math.max(newestSequence, other.newestSequence));
         }
     }
 
@@ -141,7 +145,8 @@ final class HiddenKeys {
             boolean counted = older != null
                     && put.sequence < older.sequence()
                     && older.range().contains(put.key.array());
-            withheld = withheld.plus(new Withheld(1, counted ? 0 : put.length, counted ? 0 : keydir.blobLength(at), put.sequence));
+            withheld = withheld.plus(
+                    new Withheld(1, counted ? 0 : put.length, counted ? 0 : keydir.blobLength(at), put.sequence));
             return true;
         });
     }

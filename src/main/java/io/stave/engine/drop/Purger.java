@@ -133,7 +133,8 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
         lock.lock();
         try {
             ensureOpen(); // a close waits for the lock before it frees the keydir
-            return PurgeForecast.of(reads, context.queries(), context.keydir(), store.settings().dropStepKeys());
+            return PurgeForecast.of(
+                    reads, context.queries(), context.keydir(), store.settings().dropStepKeys());
         } finally {
             lock.unlock();
         }

@@ -119,8 +119,8 @@ class SizeAfterDropTest extends DropStores {
         store.put(bytes("starts the segment"), new byte[1]);
         table.dropRange(null, row(10));
         GateDirectory.Gate sync = files.hold(FileOp.FORCE, GateDirectory::segment);
-        Background<?> delete = Background.run(() ->
-                store.apply(new Batch().delete(table, row(5)), WriteOptions.defaults().durability(Durability.SYNC)));
+        Background<?> delete = Background.run(() -> store.apply(
+                new Batch().delete(table, row(5)), WriteOptions.defaults().durability(Durability.SYNC)));
         sync.awaitArrivals(1);
 
         long size = table.size();
