@@ -12,8 +12,8 @@ import java.util.Objects;
  * @param outputs ids of the segments written
  * @param bytesRead the total size of the inputs, whose dead records may have been skipped
  * @param bytesWritten bytes written to the outputs
- * @param bytesReclaimed the reduction in total segment size, negative if values were decompressed. Input files are
- *     deleted once their last reader is done
+ * @param bytesReclaimed the reduction in total segment size, less the records that were written to finish drops. It is
+ *     negative if those or decompressed values took more. Input files are deleted once their last reader is done
  * @param recordsCopied puts copied, with their versions unchanged
  * @param recordsDropped puts dropped because they were overwritten, deleted or expired. Includes tombstones that were
  *     superseded within their segment

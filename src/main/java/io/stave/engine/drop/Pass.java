@@ -11,6 +11,7 @@ import io.stave.engine.write.KeydirUpdater;
 import io.stave.engine.write.WriteQueue;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +28,7 @@ final class Pass {
      * What all passes work with.
      *
      * @param automaticMerges whether merges run without a call
+     * @param writtenBytes the total length of the tombstones and ends so far
      * @param madeGarbage called when merges have new work
      * @param ensureOpen throws if the work is cancelled
      */
@@ -36,6 +38,7 @@ final class Pass {
             WriteQueue queue,
             KeydirUpdater keydir,
             boolean automaticMerges,
+            AtomicLong writtenBytes,
             Runnable madeGarbage,
             Runnable ensureOpen) {}
 
@@ -59,7 +62,7 @@ final class Pass {
         this.snapshots = context.queries.snapshots();
         this.policy = new WaitPolicy(context.store, snapshots, context.automaticMerges, mode);
         this.stepKeys = context.store.settings().dropStepKeys();
-        this.tombstones = new Tombstones(reads, context.queue, stepKeys / 2);
+        this.tombstones = new Tombstones(reads, context.queue, stepKeys / 2, context.writtenBytes);
     }
 
     /** Works on the purges that have a drop up to this sequence. Returns whether any got further. */

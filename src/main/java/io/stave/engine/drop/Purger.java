@@ -26,6 +26,7 @@ import io.stave.engine.write.WriteQueue;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Finishes drops, on the {@code stave-drop} worker. A drop can end once every put that it hides is gone from the disk
@@ -79,8 +80,8 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
         this.reads = store.reads();
         this.log = log;
         this.load = load;
-        this.context =
-                new Pass.Context(store, queries, queue, keydir, policy.isAutomatic(), madeGarbage, this::ensureOpen);
+        this.context = new Pass.Context(
+                store, queries, queue, keydir, policy.isAutomatic(), new AtomicLong(), madeGarbage, this::ensureOpen);
         this.purges = new PurgeQueue(queue.lastSequence());
         this.worker = store.worker("stave-drop", this::work);
     }
@@ -138,6 +139,11 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
         } finally {
             lock.unlock();
         }
+    }
+
+    @Override
+    public long writtenBytes() {
+        return context.writtenBytes().get();
     }
 
     @Override

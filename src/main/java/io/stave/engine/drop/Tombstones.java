@@ -2,6 +2,7 @@ package io.stave.engine.drop;
 
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.Drop;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.read.ReadPath;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** Collects the tombstones of several steps, and writes them as one request. Not thread-safe. */
 final class Tombstones {
@@ -19,6 +21,7 @@ final class Tombstones {
     private final ReadPath reads;
     private final WriteQueue queue;
     private final int enough;
+    private final AtomicLong writtenBytes;
 
     /** Drops may overlap, and a key needs only one. */
     private final Map<ByteBuffer, KeyBytes> keys = new LinkedHashMap<>();
@@ -26,8 +29,11 @@ final class Tombstones {
     private final List<Runnable> whenWritten = new ArrayList<>();
     private long bytes;
 
-    /** A request is written as soon as it has {@code enough} records. */
-    Tombstones(ReadPath reads, WriteQueue queue, int enough) {
+    /**
+     * A request is written as soon as it has {@code enough} records. Their lengths are added to {@code writtenBytes}.
+     */
+    Tombstones(ReadPath reads, WriteQueue queue, int enough, AtomicLong writtenBytes) {
+        this.writtenBytes = writtenBytes;
         this.enough = enough;
         this.reads = reads;
         this.queue = queue;
@@ -53,6 +59,7 @@ final class Tombstones {
             WriteRequest request = WriteRequest.purge(absent, List.of(), reads);
             long unused = queue.write(request);
             if (request.applied()) {
+                absent.forEach(key -> writtenBytes.addAndGet(RecordFormat.length(key.length(), 0, false)));
                 break;
             }
             absent.remove(request.result().failedCondition());
@@ -70,5 +77,6 @@ final class Tombstones {
     /** Writes the ends of drops whose tombstones are all published. */
     void end(List<Drop> finished) {
         long unused = queue.write(WriteRequest.purge(List.of(), finished, reads));
+        writtenBytes.addAndGet((long) finished.size() * RecordFormat.length(0, Long.BYTES, false));
     }
 }

@@ -31,6 +31,9 @@ final class MergeCounters {
 
     private long bytesRead;
     private long bytesWritten;
+    /** What finishing drops has added to the log meanwhile. */
+    long bytesForDrops;
+
     long recordsCopied;
     long recordsDropped;
     long tombstonesKept;
@@ -54,7 +57,7 @@ final class MergeCounters {
 
     /** The reduction in total segment size, in bytes. */
     long bytesReclaimed() {
-        return bytesRead - bytesWritten;
+        return bytesRead - bytesWritten - bytesForDrops;
     }
 
     MergeReport report() {

@@ -121,11 +121,13 @@ public final class Merger {
     /** Merges the chosen segments, or all if {@code chosen} is null. */
     public MergeReport merge(@Nullable Collection<Long> chosen) {
         return reported(false, merged -> {
+                    long writtenBefore = drops.writtenBytes();
                     drops.release();
                     merge(chosen, merged);
                     if (chosen == null && drops.finish()) {
                         merge(null, merged); // their homes and tombstones
                     }
+                    merged.bytesForDrops = drops.writtenBytes() - writtenBefore;
                 })
                 .report();
     }

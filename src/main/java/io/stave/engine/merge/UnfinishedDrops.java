@@ -22,4 +22,7 @@ public interface UnfinishedDrops {
 
     /** Ends them. Returns whether there were any, since that leaves more to merge. */
     boolean finish();
+
+    /** The total length of the records that were written to finish drops since the open. */
+    long writtenBytes();
 }

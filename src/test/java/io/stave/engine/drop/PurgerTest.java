@@ -72,8 +72,10 @@ class PurgerTest extends DropStores {
             long before = store.stats().space().diskBytes();
             assertEquals(105, store.stats().keys(), "a plan changes nothing");
 
-            store.merge();
-            assertEquals(before - store.stats().space().diskBytes(), planned, 1000);
+            long reported = store.merge().bytesReclaimed();
+            long freed = before - store.stats().space().diskBytes();
+            assertEquals(freed, planned, 1000);
+            assertEquals(freed, reported, 100);
         }
     }
 
