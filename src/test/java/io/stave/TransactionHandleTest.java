@@ -17,9 +17,11 @@ import io.stave.engine.support.QuietLog;
 import io.stave.engine.support.TestClock;
 import io.stave.engine.transaction.Turns;
 import io.stave.engine.write.WriteQueue;
+import io.stave.engine.write.WriteRequest;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -235,7 +237,7 @@ class TransactionHandleTest {
         return store.applyAsync(batch, SYNC);
     }
 
-    /** The commit is admitted while the second batch is pending, so it has waited only for the first. */
+    /** The commit is admitted while the last batch is pending, so it has not waited for that one. */
     @ParameterizedTest
     @EnumSource
     void commitOfSeveralRangesWaitsOnlyOnceForManyPendingWrites(Isolation isolation) throws Exception {
@@ -246,19 +248,26 @@ class TransactionHandleTest {
             assertNull(tx.prefix(new byte[] {from}).first());
             tx.dropRange(new byte[] {from}, new byte[] {from, 1});
         }
-        Gate first = directory.hold(FileOp.FORCE, GateDirectory::segment);
-        List<CompletableFuture<BatchResult>> batches = new CopyOnWriteArrayList<>(List.of(startLongBatch("x")));
-        first.awaitArrivals(1);
-        Gate second = directory.hold(FileOp.FORCE, GateDirectory::segment);
-        Background<Long> commit = Background.<Long>run(tx::commit).awaitWaiting();
+        Background.await(() -> store.stats().unfinishedDrops() == 0);
+        // Barriers hold the leader. A gate on fsyncs would also catch those of background threads.
+        Gate first = new Gate();
+        Gate second = new Gate();
+        List<CompletableFuture<BatchResult>> batches = new ArrayList<>();
+        Background<Long> commit;
         try {
+            Background.start(() -> queue.atBarrier(first::pass));
+            first.awaitArrivals(1);
+            batches.add(startLongBatch("x"));
+            commit = Background.<Long>run(tx::commit).awaitParkedOn(WriteRequest.class);
             batches.add(startLongBatch("y"));
+            Background.start(() -> queue.atBarrier(second::pass)).awaitParkedOn(WriteRequest.class);
+            batches.add(startLongBatch("z"));
             long last = queue.lastSequence();
-            directory.open(first);
+            first.open();
             Background.await(() -> queue.lastSequence() >= last + 3);
         } finally {
-            directory.open(first);
-            directory.open(second);
+            first.open();
+            second.open();
         }
         assertTrue(commit.join() > 0);
         batches.forEach(batch -> assertTrue(batch.join().applied()));
