@@ -1,7 +1,6 @@
 package io.stave.server.backup;
 
 import io.stave.engine.io.DesktopFiles;
-import io.stave.engine.segments.StoreFiles;
 import io.stave.server.backup.BackupException.Reason;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -10,7 +9,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,9 +35,11 @@ public final class BackupCreator {
     private static final String STORE = "store/";
     private static final String TOKENS = "tokens";
 
-    /** The keydir image is a cache that grows with all keys and is rewritten often. An open rebuilds it. */
-    private static final Set<StoreFiles.Kind> EXCLUDED_FILES =
-            EnumSet.of(StoreFiles.Kind.PROCESS, StoreFiles.Kind.TEMPORARY, StoreFiles.Kind.TABLE);
+    /** These belong to the process that has the store open. */
+    private static final Set<String> EXCLUDED_FILES = Set.of("LOCK", "OWNER");
+
+    /** The keydir image: a cache that grows with all keys and is rewritten often. An open rebuilds it. */
+    private static final String IMAGE_PREFIX = "keydir";
 
     private static final int ATTEMPTS = 10;
 
@@ -108,7 +108,8 @@ public final class BackupCreator {
             throw e.getCause();
         }
         for (Path file : all) {
-            if (!EXCLUDED_FILES.contains(StoreFiles.kindOf(file.getFileName().toString()))) {
+            String name = file.getFileName().toString();
+            if (!EXCLUDED_FILES.contains(name) && !name.endsWith(".tmp") && !name.startsWith(IMAGE_PREFIX)) {
                 String path = store.relativize(file).toString().replace('\\', '/');
                 files.put(StoredFile.of(directory + path, file), file);
             }

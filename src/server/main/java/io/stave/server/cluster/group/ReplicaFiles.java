@@ -3,7 +3,6 @@ package io.stave.server.cluster.group;
 import io.stave.engine.io.DesktopFiles;
 import io.stave.engine.io.DurableFiles;
 import io.stave.engine.segments.StoreFiles;
-import io.stave.engine.segments.StoreFiles.Kind;
 import io.stave.server.cluster.machine.Directories;
 import io.stave.server.replica.Replica;
 import java.io.IOException;
@@ -12,7 +11,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.EnumSet;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -23,10 +21,11 @@ import java.util.stream.Stream;
  */
 public final class ReplicaFiles {
 
-    private static final Set<Kind> LINKED_FILES = EnumSet.of(Kind.SEGMENT, Kind.HINT, Kind.TABLE);
+    private static final String LOCK = "LOCK";
 
     /** Files that a store recreates by itself, or does not need. */
-    private static final Set<Kind> EXCLUDED_FILES = EnumSet.of(Kind.PROCESS, Kind.UNUSED);
+    private static final Set<String> EXCLUDED_FILES =
+            Set.of(StoreFiles.OLD_KEYDIR, LOCK, "STATS", "RESERVE", StoreFiles.QUARANTINE);
 
     /** Holds the {@link Replica#cleanupMark}. It is not in the store, whose records must be equal on all replicas. */
     private static final String CLEANED = "cleaned";
@@ -103,7 +102,7 @@ public final class ReplicaFiles {
 
     private void copyTo(Path into, Predicate<Path> verify) throws IOException {
         replica.checkpoint(DurableFiles.createDirectories(into), verify);
-        Files.deleteIfExists(into.resolve(StoreFiles.LOCK));
+        Files.deleteIfExists(into.resolve(LOCK));
         DurableFiles.sync(into);
     }
 
@@ -114,10 +113,9 @@ public final class ReplicaFiles {
             for (Path file : files) {
                 String name = file.getFileName().toString();
                 Path to = made.resolve(name);
-                Kind kind = StoreFiles.kindOf(name);
-                if (LINKED_FILES.contains(kind)) {
+                if (name.endsWith(".seg") || name.endsWith(".hint") || name.endsWith(".table")) {
                     Files.createLink(to, file);
-                } else if (!EXCLUDED_FILES.contains(kind)) {
+                } else if (!EXCLUDED_FILES.contains(name)) {
                     Files.copy(file, to);
                     DurableFiles.sync(to);
                 }
