@@ -18,6 +18,7 @@ import io.stave.StoreIOException;
 import io.stave.StoreLockedException;
 import io.stave.WriteOptions;
 import io.stave.engine.io.RealDirectory;
+import io.stave.engine.merge.Merger;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
@@ -403,8 +404,7 @@ class CloseTest {
             store.close();
             assertTrue(ended.get() || merge.thread().isAlive());
         });
-        Background.await(() -> refused(() -> store.stats()));
-        closer.awaitWaiting();
+        closer.awaitWaitingIn(Merger.class);
         directory.open(gate);
         merge.join();
         closer.join();

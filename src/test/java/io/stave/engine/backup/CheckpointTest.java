@@ -36,6 +36,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -410,20 +411,18 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void checkpointFailsIfTheStoreIsClosedMeanwhile() throws IOException {
+    void checkpointFailsIfTheStoreIsClosedMeanwhile() throws Exception {
         write(0, 30);
         GateDirectory gate = new GateDirectory(target);
-        Thread[] closer = new Thread[1];
+        AtomicReference<Background<Boolean>> closer = new AtomicReference<>();
         gate.rule((act, name, position, length) -> {
-            if (act == FileOp.LINK && closer[0] == null) {
-                closer[0] = new Thread(store::close);
-                closer[0].start();
-                Background.await(() -> closer[0].getState() == Thread.State.WAITING);
+            if (act == FileOp.LINK && closer.get() == null) {
+                closer.set(Background.start(store::close).awaitWaitingIn(Checkpoints.class));
             }
         });
         assertThrows(StoreClosedException.class, () -> checkpoint(gate));
         assertThrows(StoreClosedException.class, () -> checkpoint(target));
         assertTrue(target.list().stream().noneMatch(name -> name.equals(StoreFiles.CHECKPOINT)));
-        Background.await(() -> !closer[0].isAlive());
+        closer.get().join();
     }
 }

@@ -207,7 +207,7 @@ class BackgroundMergeThreadTest {
         Gate gate = directory.hold(FileOp.CREATE, name -> onMergeThread() && GateDirectory.segment(name));
         Stave store = open(OPTIONS);
         int puts = putUntil(store, gate);
-        Background<Boolean> closing = Background.start(store::close).awaitWaiting();
+        Background<Boolean> closing = Background.start(store::close).awaitWaitingIn(Merger.class);
         directory.open(gate);
         closing.join();
         assertFalse(merging());

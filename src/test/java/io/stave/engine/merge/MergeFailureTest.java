@@ -396,11 +396,7 @@ class MergeFailureTest extends MergeStores {
         });
         CompletableFuture<MergeReport> merge = CompletableFuture.supplyAsync(store::merge);
         await(merging);
-        Thread closing = new Thread(store::close);
-        closing.start();
-        while (closing.getState() != Thread.State.WAITING) {
-            Thread.onSpinWait();
-        }
+        Background<Boolean> closing = Background.start(store::close).awaitWaitingIn(Merger.class);
         goOn.countDown();
         CompletionException e = assertThrows(CompletionException.class, merge::join);
         assertInstanceOf(StoreClosedException.class, e.getCause());

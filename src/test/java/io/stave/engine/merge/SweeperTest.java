@@ -469,7 +469,7 @@ class SweeperTest {
         GateDirectory.Gate gate = directory.hold(FileOp.READ, name -> name.endsWith("1.hint"));
         Background<Long> sweep = Background.run(components.maintenance.sweeper::sweep);
         gate.awaitArrivals(1);
-        Background<Boolean> close = Background.start(closing::close).awaitWaiting();
+        Background<Boolean> close = Background.start(closing::close).awaitWaitingIn(Sweeper.class);
         assertFalse(close.done());
         directory.open(gate);
         close.join();

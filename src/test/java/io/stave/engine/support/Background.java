@@ -8,6 +8,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.AbstractQueuedSynchronizer;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /** Runs a call on its own thread, under a test's observation. The timeout only bounds how long a hang can last. */
 public final class Background<T> {
@@ -82,6 +83,20 @@ public final class Background<T> {
         await(() ->
                 done() || thread.getState() == Thread.State.WAITING || thread.getState() == Thread.State.TIMED_WAITING);
         return this;
+    }
+
+    /**
+     * Waits until the thread waits inside a method of this class, or has ended. Unlike {@link #awaitWaiting}, it is not
+     * misled by earlier waits, of which a close has many.
+     */
+    public Background<T> awaitWaitingIn(Class<?> type) {
+        await(() -> done() || (isIn(type) && LockSupport.getBlocker(thread) != null && isIn(type)));
+        return this;
+    }
+
+    private boolean isIn(Class<?> type) {
+        return Stream.of(thread.getStackTrace())
+                .anyMatch(frame -> frame.getClassName().equals(type.getName()));
     }
 
     /** Whether the thread is queued for a lock. */
