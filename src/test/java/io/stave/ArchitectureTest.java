@@ -142,6 +142,20 @@ class ArchitectureTest {
         forbid(ENGINE.and(not(belongToAnyOf(Mutex.class))), belongToAnyOf(ReentrantLock.class));
     }
 
+    /** The simulation would neither control nor reproduce anything else. It has no real files. */
+    @Test
+    void engineGetsTimeThreadsAndRandomNumbersOnlyFromThePlatform() {
+        String calls = "java\\.lang\\.System\\.(nanoTime|currentTimeMillis).*|java\\.time\\.\\w+\\.now\\(\\)"
+                + "|java\\.lang\\.Thread\\.(<init>|sleep|yield).*|java\\.util\\.\\w*Random\\.<init>\\(\\)"
+                + "|.*(LockSupport|ThreadLocalRandom|SecureRandom|CountDownLatch|Executors)\\..*"
+                + "|.*(Condition\\.await|Semaphore\\.acquire|Future\\.(join|get)\\().*";
+        Set<String> ofRealFiles =
+                Set.of("PinnedDirectory", "PositionalChannel", "TransferBuffers", "UninterruptibleMapper", "UnpackedLibraries");
+        Set<String> callers = classesCalling(ENGINE, calls);
+        callers.removeAll(ofRealFiles);
+        assertEquals(Set.of("ControlledThread", "Platform", "RandomBytes", "Scheduler"), callers);
+    }
+
     /** Fault injection replaces {@code engine.io}, and would miss any other file access. */
     @Test
     void libraryAccessesFilesOnlyThroughEngineIo() {
@@ -257,10 +271,14 @@ class ArchitectureTest {
         assertEquals(Set.of("ManifestFile.install"), calls, "only assertions may");
     }
 
-    /** Returns the names of the top-level classes that contain such a call. */
     private static Set<String> libraryClassesCalling(String regex) {
+        return classesCalling(LIBRARY, regex);
+    }
+
+    /** Returns the names of the top-level classes that contain such a call. */
+    private static Set<String> classesCalling(DescribedPredicate<JavaClass> among, String regex) {
         Pattern target = Pattern.compile(regex);
-        return classes.that(LIBRARY).stream()
+        return classes.that(among).stream()
                 .filter(type -> type.getCodeUnitCallsFromSelf().stream()
                         .anyMatch(call ->
                                 target.matcher(call.getTarget().getFullName()).matches()))

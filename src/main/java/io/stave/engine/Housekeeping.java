@@ -2,10 +2,10 @@ package io.stave.engine;
 
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.RecoverableErrors.Work;
-import io.stave.engine.common.Scheduler;
 import io.stave.engine.image.ImageSaver;
 import io.stave.engine.io.LockLostException;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.stats.StatsFile;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -32,6 +32,6 @@ record Housekeeping(
         } catch (IOException | RuntimeException | Error e) {
             errorHandler.recoverable().failed(Work.STATS, e);
         }
-        return PERIOD_NANOS - Scheduler.now() % PERIOD_NANOS;
+        return PERIOD_NANOS - Platform.nanoTime() % PERIOD_NANOS;
     }
 }

@@ -5,6 +5,7 @@ import io.stave.engine.backup.Checkpoints;
 import io.stave.engine.common.Worker;
 import io.stave.engine.image.ImageSaver;
 import io.stave.engine.image.TableWriter;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.log.EngineContext;
 import io.stave.engine.merge.BackgroundMerge;
 import io.stave.engine.merge.CatchUp;
@@ -48,7 +49,7 @@ public final class Maintenance {
         KeydirLoad load = storage.load;
         Publication publication = storage.publication;
         long sequenceAtOpen = publication.published();
-        this.sweeper = new Sweeper(engine, writes.keydirUpdater, System::nanoTime);
+        this.sweeper = new Sweeper(engine, writes.keydirUpdater, Platform::nanoTime);
         this.imageSaver = new ImageSaver(
                 engine,
                 load,

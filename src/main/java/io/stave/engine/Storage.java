@@ -2,7 +2,6 @@ package io.stave.engine;
 
 import io.stave.Options;
 import io.stave.engine.common.Counters;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.disk.DiskSpace;
@@ -27,7 +26,6 @@ import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.PinnedFiles;
 import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.write.Publication;
-import java.util.concurrent.ThreadLocalRandom;
 
 /** The state of an open store that all other parts work on: its segments, MANIFEST, keydir and disk space. */
 public final class Storage {
@@ -77,8 +75,7 @@ public final class Storage {
                 () -> makeRoomForManifest(reserve),
                 new ChangeRetention(
                         options.keepChanges(), clock, recovered.manifest().retention(), lastSequence));
-        manifestEditor.beginEpoch(
-                epochId(context.settings(), recovered.manifest().generation()), lastSequence);
+        manifestEditor.beginEpoch(epochId(directory, recovered.manifest().generation()), lastSequence);
 
         BlobFiles blobFiles = new BlobFiles(directory, events, false);
         this.reading = new ReadContext(
@@ -111,14 +108,9 @@ public final class Storage {
                 context.settings());
     }
 
-    /**
-     * The id only has to differ between copies of a store, and a {@code SecureRandom} would slow down every open. An
-     * inline store must be reproducible byte for byte, so it derives the id from the store's clock.
-     */
-    private long epochId(EngineSettings settings, long generation) {
-        return settings.inline()
-                ? (generation << 48) ^ clock.now()
-                : ThreadLocalRandom.current().nextLong() ^ System.nanoTime();
+    /** The id only has to differ between copies of a store, and a {@code SecureRandom} would slow down every open. */
+    private long epochId(StoreDirectory directory, long generation) {
+        return directory.newNonce() ^ (generation << 48) ^ clock.now();
     }
 
     private boolean makeRoomForManifest(Reserve reserve) {

@@ -12,6 +12,7 @@ import io.stave.engine.common.Worker;
 import io.stave.engine.disk.Reserve;
 import io.stave.engine.drop.Purger;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.query.Queries;
 import io.stave.engine.recovery.Recovery;
 import io.stave.engine.segments.Reclaimer;
@@ -142,7 +143,7 @@ public final class StoreComponents {
     /** Changes with every read, write, seal and sweep, and continuously during a merge or snapshot. */
     private long activity() {
         boolean busy = maintenance.merger.running() || queries.snapshots().anyOpen();
-        return busy ? System.nanoTime() : storage.calls() + maintenance.rounds();
+        return busy ? Platform.nanoTime() : storage.calls() + maintenance.rounds();
     }
 
     public Stats stats() {

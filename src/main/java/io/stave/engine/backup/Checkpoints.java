@@ -21,6 +21,7 @@ import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.lock.StackGuard;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.EngineContext;
@@ -208,7 +209,7 @@ public final class Checkpoints {
     }
 
     private Point fixPoint() {
-        long started = System.nanoTime();
+        long started = Platform.nanoTime();
         StackGuard.ensureRoom();
         if (!load.isComplete() && mayHaveBlobs()) {
             load.await(); // the live blobs are unknown until then

@@ -21,6 +21,7 @@ import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.SyncInterval;
 import io.stave.engine.io.WritableFile;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.SegmentHint;
 import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
@@ -267,7 +268,7 @@ final class FileCopier {
                 linked,
                 copied,
                 bytesCopied,
-                Duration.ofNanos(System.nanoTime() - started),
+                Duration.ofNanos(Platform.nanoTime() - started),
                 files);
     }
 }

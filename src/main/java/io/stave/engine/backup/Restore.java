@@ -15,6 +15,7 @@ import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
@@ -32,7 +33,7 @@ public final class Restore {
     public static CheckpointReport run(Path checkpoint, Path directory) {
         String doing = "restoring " + checkpoint + " to " + directory;
         try (StoreDirectory source = ReadOnlyDirectory.open(checkpoint)) {
-            long started = System.nanoTime();
+            long started = Platform.nanoTime();
             Verified verified = verified(source);
             try (StoreDirectory target = RealDirectory.create(directory)) {
                 return copy(source, verified, target, started);
@@ -45,7 +46,7 @@ public final class Restore {
     /** Takes a checkpoint of a checkpoint. An open for writing would turn the source into a store. */
     public static CheckpointReport asCheckpoint(Path checkpoint, Path directory, boolean link) {
         try (StoreDirectory source = RealDirectory.open(checkpoint)) { // links need its path
-            long started = System.nanoTime();
+            long started = Platform.nanoTime();
             Verified verified = verified(source);
             Manifest manifest = verified.manifest;
             // A merge may have dropped the newest record, which the keydir image still counts.
@@ -87,7 +88,7 @@ public final class Restore {
         if (!references.isEmpty()) {
             scan(source, manifest, references::removeSuperseded);
         }
-        Collection<BlobReference> blobs = references.list(source, System.currentTimeMillis());
+        Collection<BlobReference> blobs = references.list(source, Platform.now().toEpochMilli());
         for (BlobReference blob : blobs) {
             FileCopier.verify(source, blob, () -> {});
         }

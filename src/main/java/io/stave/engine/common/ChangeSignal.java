@@ -1,7 +1,7 @@
 package io.stave.engine.common;
 
 import io.stave.engine.lock.Mutex;
-import java.util.concurrent.locks.Condition;
+import io.stave.engine.lock.Platform;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 public final class ChangeSignal {
 
     private final Mutex lock = new Mutex();
-    private final Condition changed = lock.newCondition();
 
     // Written under the lock.
     private volatile int waiting;
@@ -23,7 +22,7 @@ public final class ChangeSignal {
         lock.lock();
         try {
             changes++;
-            changed.signalAll();
+            lock.signalAll();
         } finally {
             lock.unlock();
         }
@@ -34,13 +33,13 @@ public final class ChangeSignal {
      * leaving the interrupt flag set.
      */
     public <T> @Nullable T await(Supplier<@Nullable T> look, long nanos) {
-        long began = System.nanoTime();
+        long began = Platform.nanoTime();
         register(1); // before the first check, so that no signal is missed
         try {
             while (true) {
                 long seen = changes();
                 T found = look.get();
-                if (found != null || !awaitChangeAfter(seen, nanos - (System.nanoTime() - began))) {
+                if (found != null || !awaitChangeAfter(seen, nanos - (Platform.nanoTime() - began))) {
                     return found;
                 }
             }
@@ -72,14 +71,14 @@ public final class ChangeSignal {
     private boolean awaitChangeAfter(long seen, long nanos) {
         lock.lock();
         try {
-            long left = nanos;
-            while (changes == seen && left > 0) {
-                left = changed.awaitNanos(left);
+            long began = Platform.nanoTime();
+            for (long left = nanos; changes == seen && left > 0; left = nanos - (Platform.nanoTime() - began)) {
+                if (Thread.currentThread().isInterrupted()) {
+                    return false;
+                }
+                lock.await(left);
             }
             return changes != seen;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return false;
         } finally {
             lock.unlock();
         }

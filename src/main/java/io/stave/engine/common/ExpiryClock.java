@@ -2,6 +2,7 @@ package io.stave.engine.common;
 
 import io.stave.WriteOptions;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.spi.RetainingClock;
 import java.time.Clock;
 import java.time.Duration;
@@ -44,7 +45,7 @@ public final class ExpiryClock {
 
     /** Creates the clock for a store that is being opened. */
     public static ExpiryClock of(InstantSource clock) {
-        return new ExpiryClock(clock, isSystem(clock), System::nanoTime);
+        return new ExpiryClock(clock, isSystem(clock), Platform::nanoTime);
     }
 
     /** Whether this is the system clock, in any time zone. */

@@ -1,6 +1,6 @@
 package io.stave.engine.common;
 
-import java.util.concurrent.locks.LockSupport;
+import io.stave.engine.lock.Platform;
 
 /** A monotonic nanosecond clock that can also sleep. Replaced in tests. */
 public interface NanoClock {
@@ -11,12 +11,12 @@ public interface NanoClock {
     NanoClock SYSTEM = new NanoClock() {
         @Override
         public long nanos() {
-            return System.nanoTime();
+            return Platform.nanoTime();
         }
 
         @Override
         public void sleep(long nanos) {
-            LockSupport.parkNanos(this, nanos);
+            Platform.park(this, nanos);
         }
     };
 }

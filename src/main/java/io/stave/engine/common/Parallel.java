@@ -1,5 +1,6 @@
 package io.stave.engine.common;
 
+import io.stave.engine.lock.Platform;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +41,7 @@ public final class Parallel {
         }
         work.run();
         for (int i = 0; i < helpers.size(); i++) {
-            helpers.get(i).join();
+            Platform.join(helpers.get(i));
         }
         work.throwFailure();
     }

@@ -2,16 +2,17 @@ package io.stave.engine.common;
 
 import io.stave.engine.lock.Interrupts;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.Platform;
 import java.security.PrivilegedAction;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -38,7 +39,6 @@ public final class Scheduler {
 
     static final long NEVER = Long.MAX_VALUE;
 
-    private static final long ORIGIN = System.nanoTime();
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long KEEP_ALIVE_SECONDS = 2;
     private static final long EXIT_POLL_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
@@ -46,7 +46,7 @@ public final class Scheduler {
 
     /** A user of the timer. It stores its own deadline, so that scheduling cannot fail on a full heap. */
     interface Client {
-        /** The time of the next run by {@link #now}, or {@link #NEVER}. */
+        /** The time of the next run by {@link Platform#nanoTime}, or {@link #NEVER}. */
         long due();
 
         /** Runs the client unless it is already running. A {@code borrowed} thread must be returned soon. */
@@ -54,7 +54,9 @@ public final class Scheduler {
     }
 
     private final ThreadFactory factory;
-    private final Set<Client> clients = ConcurrentHashMap.newKeySet();
+
+    /** In the order of their registration, which makes the order of their runs reproducible. */
+    private final Collection<Client> clients = new ConcurrentLinkedQueue<>();
 
     final Mutex mutex = new Mutex();
 
@@ -91,11 +93,6 @@ public final class Scheduler {
 
     public boolean isInline() {
         return this == INLINE;
-    }
-
-    /** Monotonic, non-negative nanoseconds. */
-    public static long now() {
-        return System.nanoTime() - ORIGIN;
     }
 
     /**
@@ -144,7 +141,7 @@ public final class Scheduler {
         assert !isInline();
         Pool current = pool;
         try {
-            (current == null ? pool() : current).executor.execute(task);
+            Platform.execute((current == null ? pool() : current).executor, task);
         } catch (RejectedExecutionException e) {
             execute(task); // the last client has just shut that pool down
         }
@@ -188,10 +185,11 @@ public final class Scheduler {
             mutex.unlock();
         }
         ending.executor.shutdown();
-        long deadline = now() + TimeUnit.SECONDS.toNanos(KEEP_ALIVE_SECONDS); // a task may belong to no client
+        long deadline =
+                Platform.nanoTime() + TimeUnit.SECONDS.toNanos(KEEP_ALIVE_SECONDS); // a task may belong to no client
         for (Thread thread : List.copyOf(ending.threads)) {
             // Thread.join waits in a monitor, which would pin a virtual thread.
-            while (thread != Thread.currentThread() && thread.isAlive() && now() < deadline) {
+            while (thread != Thread.currentThread() && thread.isAlive() && Platform.nanoTime() < deadline) {
                 Interrupts.sleepThrough(EXIT_POLL_NANOS);
             }
         }
@@ -238,7 +236,7 @@ public final class Scheduler {
         Thread.currentThread().setName("stave-timer");
         int threads = 0;
         for (long lastTick = -TICK_NANOS; awaitTick(owner, lastTick + TICK_NANOS); ) {
-            long now = now();
+            long now = Platform.nanoTime();
             long earliest = NEVER;
             try {
                 int waiting = 0;
@@ -252,7 +250,7 @@ public final class Scheduler {
             } catch (OutOfMemoryError e) {
                 earliest = now;
             }
-            lastTick = now();
+            lastTick = Platform.nanoTime();
             schedule(earliest);
         }
     }
@@ -262,7 +260,7 @@ public final class Scheduler {
         mutex.lock();
         try {
             while (pool == owner) {
-                long delay = Math.max(nextTick, notBefore) - now();
+                long delay = Math.max(nextTick, notBefore) - Platform.nanoTime();
                 if (delay <= 0) {
                     nextTick = NEVER;
                     return true;
@@ -279,12 +277,12 @@ public final class Scheduler {
     private void dispatch(Pool owner, int threads) {
         try {
             for (int i = 0; i < threads; i++) {
-                Semaphore arrived = new Semaphore(0);
-                owner.executor.execute(() -> {
-                    arrived.release();
+                CompletableFuture<?> arrived = new CompletableFuture<>();
+                Platform.execute(owner.executor, () -> {
+                    arrived.complete(null);
                     runDue(false);
                 });
-                arrived.acquireUninterruptibly();
+                Object unused = Platform.join(arrived);
             }
         } catch (RejectedExecutionException e) {
             // The last client has left.
@@ -294,7 +292,7 @@ public final class Scheduler {
     }
 
     private void runDue(boolean borrowed) {
-        long now = now();
+        long now = Platform.nanoTime();
         for (Client client : clients) {
             if (client.due() <= now) {
                 client.runHere(borrowed);

@@ -1,6 +1,7 @@
 package io.stave.engine.common;
 
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.Platform;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -137,7 +138,7 @@ public final class SharedHeap {
         }
 
         private boolean isNextAndFits() {
-            long now = System.nanoTime();
+            long now = Platform.nanoTime();
             long used = 0;
             int own = leases.indexOf(this);
             for (int i = 0; i < leases.size(); i++) {
@@ -153,7 +154,7 @@ public final class SharedHeap {
 
         /** Records that the holder is not stalled. */
         public void progressed() {
-            activeAt = System.nanoTime();
+            activeAt = Platform.nanoTime();
         }
 
         /** Whether other work is waiting for the budget. */

@@ -4,12 +4,12 @@ import io.stave.engine.lock.Interrupts;
 import io.stave.engine.lock.LockOrder;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.Platform;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -131,7 +131,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
         } finally {
             mutex.unlock();
         }
-        LockSupport.unpark(thread);
+        Platform.unpark(thread);
         return running;
     }
 
@@ -195,7 +195,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
             woken = false;
             Runnable task = tasks.poll();
             long delay = step(task);
-            long now = Scheduler.now();
+            long now = Platform.nanoTime();
             lingerUntil = task == null ? lingerUntil : now + LINGER_NANOS;
             mutex.lock();
             try {
@@ -208,7 +208,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
                 mutex.unlock();
             }
             if (!woken && !closed && tasks.isEmpty()) {
-                LockSupport.parkNanos(this, now < lingerUntil ? Math.min(delay, LINGER_NANOS) : delay);
+                Platform.park(this, now < lingerUntil ? Math.min(delay, LINGER_NANOS) : delay);
             }
         }
         if (unregister) {
@@ -283,7 +283,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
                 detached = true;
                 return true;
             }
-            LockSupport.unpark(thread);
+            Platform.unpark(thread);
         } finally {
             mutex.unlock();
         }
@@ -299,9 +299,9 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
         mutex.lock();
         try {
             long seen = progress.get();
-            long since = Scheduler.now();
+            long since = Platform.nanoTime();
             while (state != State.IDLE) {
-                long now = Scheduler.now();
+                long now = Platform.nanoTime();
                 if (progress.get() != seen) {
                     seen = progress.get();
                     since = now;

@@ -1,6 +1,7 @@
 package io.stave.engine.disk;
 
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.Segment;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -32,14 +33,14 @@ public final class HardLinks {
         List<Segment> linked = segments.get().stream()
                 .filter(segment -> segment.state() == Segment.State.SEALED && directory.isLinked(segment.name()))
                 .toList();
-        last = new Count(length(linked), System.nanoTime());
+        last = new Count(length(linked), Platform.nanoTime());
         return linked;
     }
 
     /** The total length of the linked segments, as of at most a second ago. */
     public long bytes() {
         Count known = last;
-        return known != null && System.nanoTime() - known.nanos < MAX_AGE_NANOS ? known.bytes : length(find());
+        return known != null && Platform.nanoTime() - known.nanos < MAX_AGE_NANOS ? known.bytes : length(find());
     }
 
     private static long length(List<Segment> linked) {

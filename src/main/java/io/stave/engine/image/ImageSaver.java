@@ -11,6 +11,7 @@ import io.stave.engine.format.manifest.History;
 import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.log.EngineContext;
 import io.stave.engine.recovery.KeydirLoad;
 import java.io.IOException;
@@ -72,7 +73,7 @@ public final class ImageSaver {
     private final Mutex saving = new Mutex(LockRank.JOB_STEP, true);
 
     private @Nullable SavePolicy policy;
-    private long nextSpareTime = System.nanoTime();
+    private long nextSpareTime = Platform.nanoTime();
     private long nextAttempt = nextSpareTime;
 
     /** Whether the directory may hold tables. An eviction clears it without the lock. */
@@ -123,7 +124,7 @@ public final class ImageSaver {
 
     /** Saves one batch, and returns whether more may be due. {@code catchUp} includes all tables that are behind. */
     private boolean saveDue(boolean catchUp) {
-        return attempt(() -> publish() && System.nanoTime() - nextAttempt >= 0 && saveBatch(catchUp));
+        return attempt(() -> publish() && Platform.nanoTime() - nextAttempt >= 0 && saveBatch(catchUp));
     }
 
     /** Runs a step under the lock, and returns false if it fails. */
@@ -135,7 +136,7 @@ public final class ImageSaver {
         } catch (StoreClosedException | StoreFailedException e) {
             return false; // a stopped store reports its failure to the next writer
         } catch (IOException | StaveException | UncheckedIOException | OutOfMemoryError e) {
-            nextAttempt = System.nanoTime() + RETRY_NANOS;
+            nextAttempt = Platform.nanoTime() + RETRY_NANOS;
             store.errorHandler().recoverable().failed(Work.IMAGE, e);
             return false;
         } finally {
@@ -150,7 +151,7 @@ public final class ImageSaver {
         }
         long bytes = load.keydir().bytes();
         long keys = load.keydir().count();
-        long started = System.nanoTime();
+        long started = Platform.nanoTime();
         boolean stillIdle = !catchUp && idle && changes.getAsLong() == changesAtTick;
         boolean spareTime = catchUp || started - nextSpareTime >= 0;
 
@@ -167,14 +168,14 @@ public final class ImageSaver {
             return false;
         }
         // An eviction or a close waits for one table, not for the batch.
-        save(tables, () -> saving.hasQueuedThreads() || !onDisk.get() || isPastCloseDeadline());
-        nextSpareTime = started + (System.nanoTime() - started) * SPARE_TIME_DIVISOR;
+        save(tables, () -> saving.isAwaited() || !onDisk.get() || isPastCloseDeadline());
+        nextSpareTime = started + (Platform.nanoTime() - started) * SPARE_TIME_DIVISOR;
         return true;
     }
 
     private boolean isPastCloseDeadline() {
         Long deadline = closeDeadline;
-        return deadline != null && System.nanoTime() - deadline >= 0;
+        return deadline != null && Platform.nanoTime() - deadline >= 0;
     }
 
     private SavePolicy policy() {
@@ -318,13 +319,13 @@ public final class ImageSaver {
 
     /** Stops the worker. */
     public void close() {
-        closeDeadline = System.nanoTime();
+        closeDeadline = Platform.nanoTime();
         worker.close();
     }
 
     /** Spends a moment of a clean close on the tables that are behind. */
     public void saveBeforeClose() {
-        closeDeadline = System.nanoTime() + CLOSE_NANOS;
+        closeDeadline = Platform.nanoTime() + CLOSE_NANOS;
         boolean more = !store.settings().inline() && load.isComplete();
         while (more && !isPastCloseDeadline()) {
             more = saveDue(true);

@@ -1,6 +1,7 @@
 package io.stave.engine.io;
 
 import io.stave.engine.lock.Interrupts;
+import io.stave.engine.lock.Platform;
 import java.io.IOException;
 import java.io.Serial;
 import java.nio.file.FileSystemException;
@@ -44,13 +45,13 @@ public final class FileInUseException extends FileSystemException {
      * @throws FileInUseException if the file is still in use after the timeout
      */
     public static void retry(Attempt attempt) throws IOException {
-        long start = System.nanoTime();
+        long start = Platform.nanoTime();
         for (long pause = MIN_PAUSE_NANOS; ; pause = Math.min(2 * pause, MAX_PAUSE_NANOS)) {
             try {
                 attempt.run();
                 return;
             } catch (FileInUseException e) {
-                if (System.nanoTime() - start >= TIMEOUT_NANOS) {
+                if (Platform.nanoTime() - start >= TIMEOUT_NANOS) {
                     throw e;
                 }
             }

@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import io.stave.engine.lock.Platform;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -58,9 +59,9 @@ final class FileMapping implements Mapping {
         if (!estimatesResidency()) {
             return memory.resident(offset, length);
         }
-        long started = System.nanoTime();
+        long started = Platform.nanoTime();
         return !load(offset, length)
-                || System.nanoTime() - started <= MAX_CACHED_READ_NANOS + length / MIN_CACHED_BYTES_PER_NANO
+                || Platform.nanoTime() - started <= MAX_CACHED_READ_NANOS + length / MIN_CACHED_BYTES_PER_NANO
                 || !DiskReadCounter.hasAdvanced();
     }
 

@@ -1,10 +1,12 @@
 package io.stave.engine.io;
 
+import io.stave.engine.lock.Platform;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
+import java.util.SplittableRandom;
 
 /** Unpredictable bytes. The first {@link SecureRandom} of a JVM loads 80 classes to read the same device. */
 public final class RandomBytes {
@@ -13,7 +15,9 @@ public final class RandomBytes {
 
     public static ByteBuffer next(int length) {
         byte[] bytes = new byte[length];
-        if (!readDevice(bytes)) {
+        if (Platform.isSeeded()) {
+            new SplittableRandom(Platform.randomLong()).nextBytes(bytes);
+        } else if (!readDevice(bytes)) {
             new SecureRandom().nextBytes(bytes);
         }
         return ByteBuffer.wrap(bytes);

@@ -1,10 +1,10 @@
 package io.stave.engine.io;
 
+import io.stave.engine.lock.Platform;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +42,7 @@ public interface StoreDirectory extends Closeable {
      * checksums cannot tell all contents apart. A {@code SecureRandom} would slow down the first write.
      */
     default long newNonce() {
-        return ThreadLocalRandom.current().nextLong() ^ System.nanoTime();
+        return Platform.randomLong();
     }
 
     /** Returns the sorted names of all entries. */

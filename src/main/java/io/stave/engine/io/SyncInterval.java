@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import io.stave.engine.lock.Platform;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -28,7 +29,7 @@ public final class SyncInterval {
     private long baseNanos;
 
     public SyncInterval() {
-        this(System::nanoTime);
+        this(Platform::nanoTime);
     }
 
     SyncInterval(LongSupplier clock) {

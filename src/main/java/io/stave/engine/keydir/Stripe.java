@@ -2,6 +2,7 @@ package io.stave.engine.keydir;
 
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.Platform;
 import java.io.UncheckedIOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -132,10 +133,9 @@ final class Stripe {
         }
     }
 
-    @SuppressWarnings("ThreadPriorityCheck") // lets a descheduled writer finish
     private static void backOff(int tries) {
         if (tries % READS_BEFORE_YIELD == 0) {
-            Thread.yield();
+            Platform.yieldProcessor();
         } else {
             Thread.onSpinWait();
         }

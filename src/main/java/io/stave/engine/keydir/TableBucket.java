@@ -1,5 +1,6 @@
 package io.stave.engine.keydir;
 
+import io.stave.engine.lock.Platform;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -66,7 +67,6 @@ final class TableBucket {
     }
 
     /** See {@link FingerprintTable#find}. */
-    @SuppressWarnings("ThreadPriorityCheck") // lets a descheduled writer finish
     boolean find(long high, int low, long minTag, FingerprintTable.Found out) {
         for (int tries = 1; ; tries++) {
             int before = stamp.get();
@@ -81,7 +81,7 @@ final class TableBucket {
                 return found;
             }
             if (tries % READS_BEFORE_YIELD == 0) {
-                Thread.yield();
+                Platform.yieldProcessor();
             }
         }
     }

@@ -2,7 +2,6 @@ package io.stave.engine.lock;
 
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
-import java.util.concurrent.locks.LockSupport;
 
 /** Blocking operations that an interrupt neither shortens nor fails, and that preserve the interrupt flag (I13). */
 public final class Interrupts {
@@ -17,10 +16,10 @@ public final class Interrupts {
     /** Sleeps for the whole duration. Otherwise an interrupted thread would use up all its retries at once. */
     public static void sleepThrough(long nanos) {
         boolean interrupted = false;
-        long deadline = System.nanoTime() + nanos;
-        for (long left = nanos; left > 0; left = deadline - System.nanoTime()) {
+        long deadline = Platform.nanoTime() + nanos;
+        for (long left = nanos; left > 0; left = deadline - Platform.nanoTime()) {
             interrupted |= Thread.interrupted();
-            LockSupport.parkNanos(left);
+            Platform.park(null, left);
         }
         restore(interrupted);
     }

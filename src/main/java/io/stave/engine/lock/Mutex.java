@@ -3,7 +3,6 @@ package io.stave.engine.lock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +51,7 @@ public final class Mutex extends ReentrantLock {
         if (LockOrder.CHECKED && !isHeldByCurrentThread()) {
             LockOrder.checkWait(rank);
         }
+        Platform.beforeLock(this);
         if (isFair()) {
             super.lock();
         } else if (!super.tryLock()) {
@@ -80,9 +80,14 @@ public final class Mutex extends ReentrantLock {
         }
     }
 
+    /** Whether a thread is waiting for the lock. */
+    public boolean isAwaited() {
+        return hasQueuedThreads() || Platform.hasControlledWaiters(this);
+    }
+
     /** Gives parked threads time to take the lock. A loop that locks again at once would starve them. */
     public void yieldToWaiters() {
-        if (hasQueuedThreads()) {
+        if (isAwaited()) {
             park(HANDOVER_NANOS);
         }
     }
@@ -142,17 +147,13 @@ public final class Mutex extends ReentrantLock {
     /** Wakes the threads in {@link #await}. The caller holds the lock. */
     public void signalAll() {
         for (int i = 0; waiters != null && i < waiters.size(); i++) {
-            LockSupport.unpark(waiters.get(i));
+            Platform.unpark(waiters.get(i));
         }
     }
 
     private void park(long nanos) {
         boolean interrupted = Thread.interrupted();
-        if (nanos == Long.MAX_VALUE) {
-            LockSupport.park(this);
-        } else {
-            LockSupport.parkNanos(this, nanos);
-        }
+        Platform.park(this, nanos);
         Interrupts.restore(interrupted);
     }
 }

@@ -14,6 +14,7 @@ import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.lock.Leadership;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.Segment;
@@ -200,7 +201,7 @@ public final class ActiveLog implements AutoCloseable {
     /** Makes the next segment the active one. */
     private SegmentAppender beginNext(long firstSequence) throws IOException {
         Object jfrEvent = events.beginRoll();
-        long started = System.nanoTime();
+        long started = Platform.nanoTime();
         budget.awaitSealer();
         SegmentAppender last = predecessor;
         long lastId = last == null ? 0 : last.segment().id();
@@ -218,7 +219,7 @@ public final class ActiveLog implements AutoCloseable {
                 appender.segment().name(),
                 last == null ? null : last.segment().name(),
                 lastLength,
-                System.nanoTime() - started);
+                Platform.nanoTime() - started);
         return appender;
     }
 
@@ -382,10 +383,10 @@ public final class ActiveLog implements AutoCloseable {
     public void force() {
         for (SegmentAppender appender : unsealed) {
             Object jfrEvent = events.beginForce(appender.forced());
-            long started = System.nanoTime();
+            long started = Platform.nanoTime();
             try {
                 if (appender.force()) {
-                    forceNanos.add(System.nanoTime() - started);
+                    forceNanos.add(Platform.nanoTime() - started);
                     if (jfrEvent != null) {
                         events.forced(jfrEvent, appender.segment().name(), appender.forced());
                     }

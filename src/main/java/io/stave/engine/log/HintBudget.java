@@ -2,6 +2,7 @@ package io.stave.engine.log;
 
 import io.stave.engine.format.hint.HintSorter;
 import io.stave.engine.io.PageCache;
+import io.stave.engine.lock.Platform;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -76,7 +77,7 @@ final class HintBudget {
         while (!backlog.isEmpty()
                 && (backlogCost > MAX_BACKLOG || backlog.element().ended.isDone())) {
             Sealing oldest = backlog.remove();
-            Object unused = oldest.ended.join();
+            Object unused = Platform.join(oldest.ended);
             backlogCost -= oldest.cost;
         }
     }

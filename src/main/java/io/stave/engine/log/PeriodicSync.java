@@ -4,6 +4,7 @@ import io.stave.StaveException;
 import io.stave.engine.common.ChangeSignal;
 import io.stave.engine.common.Worker;
 import io.stave.engine.io.SyncInterval;
+import io.stave.engine.lock.Platform;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -45,9 +46,8 @@ public final class PeriodicSync {
     private volatile boolean checksIdle;
 
     private final Worker worker;
-    private final long origin = System.nanoTime();
 
-    /** Nanoseconds after the origin, or NONE. */
+    /** A time of {@link Platform#nanoTime}, or NONE. */
     private final AtomicLong deadline = new AtomicLong(NONE);
 
     private final AtomicInteger state = new AtomicInteger(MARKED);
@@ -80,7 +80,7 @@ public final class PeriodicSync {
             return;
         }
         worker.keepThread(); // only an interval is a promise; the idle checks can share the timer
-        long now = System.nanoTime() - origin;
+        long now = Platform.nanoTime();
         long before = deadline.getAndAccumulate(now + nanos, Math::min);
         if (before > now + nanos && !worker.wake()) {
             // There is no thread to keep the deadline, so the leader syncs now.
@@ -121,7 +121,7 @@ public final class PeriodicSync {
         if (due == NONE) {
             return Worker.UNTIL_WOKEN;
         }
-        long wait = due - (System.nanoTime() - origin);
+        long wait = due - Platform.nanoTime();
         if (wait > 0) {
             return wait;
         }
@@ -138,7 +138,7 @@ public final class PeriodicSync {
         if (state.get() == MARKED) {
             return Worker.UNTIL_WOKEN;
         }
-        long now = System.nanoTime() - origin;
+        long now = Platform.nanoTime();
         if (checks == 0) {
             nextCheck = now + CHECK_NANOS;
             checks = 1;

@@ -7,6 +7,7 @@ import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.ForceFailedException;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.ObsoleteFiles;
@@ -96,7 +97,7 @@ public final class Sealer {
         Runnable rebuild = () -> {
             while (hints.rebuildNextMissing() == 0) {}
         };
-        CompletableFuture.runAsync(rebuild, worker::executeOrRun).join();
+        Platform.join(CompletableFuture.runAsync(rebuild, worker::executeOrRun));
     }
 
     /** Stops rebuilding missing hints. */
@@ -109,7 +110,7 @@ public final class Sealer {
     public StaveException await() {
         CompletableFuture<@Nullable StaveException> reached = new CompletableFuture<>();
         worker.executeOrRun(() -> reached.complete(failure));
-        return reached.join();
+        return Platform.join(reached);
     }
 
     /** Seals the remaining segments. */

@@ -8,6 +8,7 @@ import io.stave.engine.common.Worker;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.SegmentAppender;
 import java.io.IOException;
@@ -103,7 +104,7 @@ final class SegmentPreallocator {
 
     private @Nullable SegmentAppender await(CompletableFuture<@Nullable SegmentAppender> created) {
         behind |= !created.isDone();
-        return created.join();
+        return Platform.join(created);
     }
 
     /** Records that the next segment has become active. */
@@ -114,7 +115,7 @@ final class SegmentPreallocator {
     /** Gives up the next segment if its format allows no drops, and returns it. Otherwise returns null. */
     @Nullable
     SegmentAppender takeIfWithoutDrops() {
-        SegmentAppender prepared = next == null ? null : next.join();
+        SegmentAppender prepared = next == null ? null : Platform.join(next);
         if (prepared == null || prepared.header().allowsDrops()) {
             return null;
         }
@@ -126,7 +127,7 @@ final class SegmentPreallocator {
     @Nullable
     SegmentAppender end() {
         worker.close();
-        SegmentAppender unused = next == null ? null : next.join();
+        SegmentAppender unused = next == null ? null : Platform.join(next);
         next = null;
         return unused;
     }

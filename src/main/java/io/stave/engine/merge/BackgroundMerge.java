@@ -14,6 +14,7 @@ import io.stave.engine.common.Worker;
 import io.stave.engine.disk.DiskSpace.MergeRoom;
 import io.stave.engine.disk.MergeController;
 import io.stave.engine.disk.MergeController.Priority;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.log.EngineContext;
 import java.io.IOException;
 import java.time.Duration;
@@ -225,7 +226,7 @@ public final class BackgroundMerge {
         Runnable passes = () -> {
             while (!done.getAsBoolean() && work() == 0) {}
         };
-        CompletableFuture.runAsync(passes, worker::executeOrRun).join();
+        Platform.join(CompletableFuture.runAsync(passes, worker::executeOrRun));
     }
 
     /** Records that {@code bytes} have become garbage. Write leader only. */

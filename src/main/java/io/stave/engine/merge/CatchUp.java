@@ -9,6 +9,7 @@ import io.stave.engine.image.ImageSaver;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.log.EngineContext;
 import io.stave.engine.log.Sealer;
 import io.stave.engine.segments.ObsoleteFiles;
@@ -168,7 +169,7 @@ public final class CatchUp {
     }
 
     private long afterPass(boolean idle) {
-        long now = System.nanoTime();
+        long now = Platform.nanoTime();
         if (longLivedAt == null) {
             longLivedAt = now + LONG_LIVED_NANOS;
         }

@@ -6,6 +6,7 @@ import io.stave.engine.common.Worker;
 import io.stave.engine.disk.DeletionTimes;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.io.ReadableFile;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.ObsoleteFiles;
 import io.stave.engine.segments.PinnedFiles;
@@ -161,7 +162,7 @@ public final class InputDeleter {
     void await() {
         awaitReaders();
         if (!closed) {
-            CompletableFuture.runAsync(this::deleteQueued, worker::executeOrRun).join();
+            Platform.join(CompletableFuture.runAsync(this::deleteQueued, worker::executeOrRun));
         }
     }
 

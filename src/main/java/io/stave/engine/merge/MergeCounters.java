@@ -2,6 +2,7 @@ package io.stave.engine.merge;
 
 import io.stave.MergeReport;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.Segment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,7 +13,7 @@ import java.util.Set;
 /** Totals over all rounds of a merge. */
 final class MergeCounters {
 
-    private long started = System.nanoTime();
+    private long started = Platform.nanoTime();
 
     final List<Long> inputs = new ArrayList<>();
     final List<Long> outputs = new ArrayList<>();
@@ -41,7 +42,7 @@ final class MergeCounters {
 
     /** Restarts the timer, since the merge may have waited for another one. */
     void begin() {
-        started = System.nanoTime();
+        started = Platform.nanoTime();
     }
 
     void add(List<Segment> from, List<ListedSegment> to) {
@@ -62,7 +63,7 @@ final class MergeCounters {
 
     MergeReport report() {
         return new MergeReport(
-                Duration.ofNanos(System.nanoTime() - started),
+                Duration.ofNanos(Platform.nanoTime() - started),
                 inputs,
                 outputs,
                 bytesRead,

@@ -251,7 +251,7 @@ public final class Merger {
 
     /** Whether the running merge should stop pausing, because it is cancelled or another merge is waiting. */
     private boolean awaited() {
-        return closed || merging.hasQueuedThreads();
+        return closed || merging.isAwaited();
     }
 
     /** Whether a caller or a writer waits for a round that has no heap yet, or soon will. Throws if it is cancelled. */

@@ -4,6 +4,7 @@ import io.stave.engine.common.SharedHeap;
 import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.io.ReadableFile;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
@@ -38,7 +39,7 @@ final class RoundHeap implements AutoCloseable {
         this.bytes = bytes;
         this.urgent = urgent;
         this.lease = SharedHeap.MERGES.acquire(bytes, urgent);
-        this.turnBegan = System.nanoTime();
+        this.turnBegan = Platform.nanoTime();
     }
 
     /**
@@ -81,13 +82,13 @@ final class RoundHeap implements AutoCloseable {
 
     /** Whether the round should free its batch and call {@link #awaitNextTurn}. */
     boolean isTurnOver() {
-        return lease.isContended() && System.nanoTime() - turnBegan >= TURN_NANOS;
+        return lease.isContended() && Platform.nanoTime() - turnBegan >= TURN_NANOS;
     }
 
     void awaitNextTurn() {
         lease.close();
         lease = SharedHeap.MERGES.acquire(bytes, urgent);
-        turnBegan = System.nanoTime();
+        turnBegan = Platform.nanoTime();
     }
 
     @Override

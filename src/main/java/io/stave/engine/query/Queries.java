@@ -61,7 +61,7 @@ public final class Queries implements PublicationListener {
         this.origin = new KeydirOrigin(load);
         this.sizes = new SpaceSizes(publication.lock(), store.reads(), store.clock(), memory, origin);
         this.views = new SortedViews(store.reads()::segments, store.directory(), store.settings());
-        this.bulkFill = new BulkFill(index, store.settings().scheduler());
+        this.bulkFill = new BulkFill(index, store.settings());
         Timeline timeline = new Timeline(publication::published, store.clock()::now);
         this.keys = new LiveKeys(store.reads(), store.events(), timeline, views, bulkFill, this::size);
         this.savedRanges = new SavedRanges(keys, store.segments());

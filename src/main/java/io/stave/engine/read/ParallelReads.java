@@ -1,6 +1,8 @@
 package io.stave.engine.read;
 
 import io.stave.engine.common.Scheduler;
+import io.stave.engine.lock.Interrupts;
+import io.stave.engine.lock.Platform;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
@@ -25,7 +27,7 @@ final class ParallelReads {
     private final AtomicInteger next = new AtomicInteger();
     private final AtomicInteger starting = new AtomicInteger();
     private final AtomicInteger unfinished;
-    private final Semaphore finished = new Semaphore(0);
+    private final Thread caller = Thread.currentThread();
     private volatile @Nullable Throwable failure;
 
     private ParallelReads(int count, IntConsumer read) {
@@ -41,7 +43,12 @@ final class ParallelReads {
         }
         ParallelReads reads = new ParallelReads(count, read);
         reads.work();
-        reads.finished.acquireUninterruptibly();
+        boolean interrupted = false;
+        while (reads.unfinished.get() > 0) {
+            interrupted |= Thread.interrupted();
+            Platform.park(reads, Long.MAX_VALUE);
+        }
+        Interrupts.restore(interrupted);
         if (reads.failure instanceof RuntimeException e) {
             throw e;
         }
@@ -58,8 +65,8 @@ final class ParallelReads {
             } catch (RuntimeException | Error e) {
                 failure = e;
             }
-            if (unfinished.decrementAndGet() == 0) {
-                finished.release();
+            if (unfinished.decrementAndGet() == 0 && !caller.equals(Thread.currentThread())) {
+                Platform.unpark(caller);
             }
         }
     }

@@ -4,10 +4,10 @@ import io.stave.StoreIOException;
 import io.stave.engine.changes.ChangeSource;
 import io.stave.engine.format.manifest.History;
 import io.stave.engine.io.FileErrors;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -78,16 +78,16 @@ final class ReadOnlyChangeSource implements ChangeSource {
 
     @Override
     public <T> @Nullable T await(Supplier<@Nullable T> look, long nanos) {
-        long began = System.nanoTime();
+        long began = Platform.nanoTime();
         while (true) {
             boolean more = refresh();
             T found = look.get();
-            long left = nanos - (System.nanoTime() - began);
+            long left = nanos - (Platform.nanoTime() - began);
             if (found != null || left <= 0 || Thread.currentThread().isInterrupted()) {
                 return found;
             }
             if (!more) {
-                LockSupport.parkNanos(this, Math.min(left, POLL_INTERVAL_NANOS));
+                Platform.park(this, Math.min(left, POLL_INTERVAL_NANOS));
             }
         }
     }

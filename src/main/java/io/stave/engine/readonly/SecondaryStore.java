@@ -26,6 +26,7 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.read.BlobFiles;
 import io.stave.engine.read.ReadContext;
 import io.stave.engine.read.ReadPath;
@@ -179,7 +180,7 @@ public final class SecondaryStore {
     private static SecondaryStore open(
             StoreDirectory directory, Options options, EventDispatcher events, EngineSettings settings)
             throws IOException {
-        long started = System.nanoTime();
+        long started = Platform.nanoTime();
         ReaderEpoch epoch = new ReaderEpoch();
         Reclaimer reclaimer =
                 new Reclaimer(epoch, new BackgroundErrorHandler(failure -> notFreed(directory, failure)), settings);
@@ -202,7 +203,7 @@ public final class SecondaryStore {
                 progress.end();
                 SecondaryView view = includeDroppedDeletes(load.load(progress));
                 mappedSegments.keepMapped(view.mappings());
-                view.load().opened(load.report(view, Duration.ofNanos(System.nanoTime() - started)));
+                view.load().opened(load.report(view, Duration.ofNanos(Platform.nanoTime() - started)));
                 SecondaryStore store = new SecondaryStore(
                         directory, events, hash, reclaimer, epoch, manifests, log, view, options, settings);
                 view.load().start(store::loadFailed);

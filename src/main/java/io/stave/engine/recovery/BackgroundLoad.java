@@ -7,6 +7,7 @@ import io.stave.StoreIOException;
 import io.stave.engine.common.Scheduler;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.Platform;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -138,8 +139,8 @@ final class BackgroundLoad {
     void pause(long nanos) {
         mutex.lock();
         try {
-            long deadline = System.nanoTime() + nanos;
-            for (long left = nanos; left > 0 && !isUrgent() && !cancelled; left = deadline - System.nanoTime()) {
+            long deadline = Platform.nanoTime() + nanos;
+            for (long left = nanos; left > 0 && !isUrgent() && !cancelled; left = deadline - Platform.nanoTime()) {
                 mutex.await(left);
             }
         } finally {
@@ -203,6 +204,6 @@ final class BackgroundLoad {
         } finally {
             mutex.unlock();
         }
-        running.join();
+        Platform.join(running);
     }
 }

@@ -17,6 +17,7 @@ import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.KeydirFactory;
 import io.stave.engine.keydir.KeydirFiller;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.read.ColdFileReader;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.SegmentVerifier;
@@ -50,7 +51,7 @@ public final class KeydirLoad {
     public record Settings(KeydirFactory<?> factory, Consumer<Runnable> retire, EngineSettings engine) {
 
         int threads() {
-            return engine.inline() ? 1 : Runtime.getRuntime().availableProcessors();
+            return engine.inline() ? 1 : Platform.processors();
         }
     }
 

@@ -24,6 +24,7 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.keydir.KeyHash;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
@@ -66,7 +67,7 @@ public final class Recovery {
 
     private final long oldestUpload;
     private final List<String> orphansDeleted = new ArrayList<>();
-    private final long started = System.nanoTime();
+    private final long started = Platform.nanoTime();
 
     /**
      * Prepares a recovery.
@@ -306,7 +307,7 @@ public final class Recovery {
 
     private RecoveryReport report(RecoveryPlan plan, boolean created, boolean clean) {
         return new RecoveryReport(
-                Duration.ofNanos(System.nanoTime() - started),
+                Duration.ofNanos(Platform.nanoTime() - started),
                 created,
                 clean,
                 plan.segments().size(),

@@ -5,6 +5,7 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.lock.Platform;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -33,7 +34,7 @@ public record Losses(long keys, List<KeyRecord> blobs) {
             }
         }
         plan.undecided().forEach(missing::add);
-        long now = System.currentTimeMillis();
+        long now = Platform.now().toEpochMilli();
         Map<Long, KeyRecord> blobs = new HashMap<>();
         plan.walk(directory, withoutBlobs, file -> record -> {
             // The blob of an expired value is deleted before its record.

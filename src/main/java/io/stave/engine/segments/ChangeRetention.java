@@ -5,6 +5,7 @@ import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.format.manifest.RetentionState.Mark;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.Platform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -172,9 +173,9 @@ public final class ChangeRetention {
             return false;
         }
         if (behindSince == 0) {
-            behindSince = System.nanoTime() | 1;
+            behindSince = Platform.nanoTime() | 1;
         }
-        return System.nanoTime() - behindSince < CLOCK_GRACE_NANOS;
+        return Platform.nanoTime() - behindSince < CLOCK_GRACE_NANOS;
     }
 
     @GuardedBy("mutex")

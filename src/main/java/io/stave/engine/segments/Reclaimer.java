@@ -3,9 +3,9 @@ package io.stave.engine.segments;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.Worker;
+import io.stave.engine.lock.Platform;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /** Frees retired resources on a background thread as soon as their readers have left. */
@@ -62,10 +62,10 @@ public final class Reclaimer {
                     waiting.complete(left); // even after an exception, or the caller would hang
                 }
             });
-            if (waiting.join() == 0) {
+            if (Platform.join(waiting) == 0) {
                 return;
             }
-            LockSupport.parkNanos(RETRY_NANOS);
+            Platform.park(null, RETRY_NANOS);
         }
     }
 
@@ -79,12 +79,12 @@ public final class Reclaimer {
         worker.close();
         // Makes the loop below wait for current readers even if nothing else was retired.
         epoch.retire(() -> {});
-        long started = System.nanoTime();
+        long started = Platform.nanoTime();
         while (epoch.reclaim() > 0) {
-            if (System.nanoTime() - started > closeTimeoutNanos) {
+            if (Platform.nanoTime() - started > closeTimeoutNanos) {
                 return false;
             }
-            LockSupport.parkNanos(RETRY_NANOS / 10);
+            Platform.park(null, RETRY_NANOS / 10);
         }
         return true;
     }

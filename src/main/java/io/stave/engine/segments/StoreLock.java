@@ -17,6 +17,7 @@ import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.lock.Interrupts;
+import io.stave.engine.lock.Platform;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -117,7 +118,7 @@ public final class StoreLock implements Closeable {
         long pid = ProcessHandle.current().pid();
         String started = ProcessStart.of(pid);
         String identity = directory.identity();
-        return "pid=" + pid + "\nhost=" + HostName.get() + "\nsince=" + Instant.now() + "\n"
+        return "pid=" + pid + "\nhost=" + HostName.get() + "\nsince=" + Platform.now() + "\n"
                 + (started == null || identity == null ? "" : "started=" + started + "\ndirectory=" + identity + "\n");
     }
 

@@ -5,6 +5,7 @@ import io.stave.engine.common.StoreLog;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -39,7 +40,7 @@ public final class StatsFile {
     private final LongSupplier activity;
     private final LongPredicate room;
 
-    private long due = System.nanoTime();
+    private long due = Platform.nanoTime();
     private long lastActivity;
     private int skips;
     private String lastValues = "";
@@ -83,7 +84,7 @@ public final class StatsFile {
         }
         lastActivity = current;
         skips = 0;
-        long started = System.nanoTime();
+        long started = Platform.nanoTime();
         if (started - due < 0) {
             return false;
         }
@@ -91,7 +92,7 @@ public final class StatsFile {
             replace(stats.get());
             return true;
         } finally {
-            due = started + SHARE * (System.nanoTime() - started);
+            due = started + SHARE * (Platform.nanoTime() - started);
         }
     }
 

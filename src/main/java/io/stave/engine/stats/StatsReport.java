@@ -7,6 +7,7 @@ import io.stave.Stats;
 import io.stave.engine.common.Counters;
 import io.stave.engine.disk.MergeController;
 import io.stave.engine.keydir.KeyDirectory;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.merge.Merger;
 import io.stave.engine.query.Queries;
 import io.stave.engine.segments.Drops;
@@ -15,7 +16,6 @@ import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.PinnedFiles;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.write.WriteQueue;
-import java.time.Instant;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -31,7 +31,7 @@ public final class StatsReport {
     private static final Stats.Sizes NO_SIZES = new Stats.Sizes(0, 0);
     private static final Stats.BackPressure NO_PRESSURE = new Stats.BackPressure(0, 0);
 
-    private final long opened = System.nanoTime();
+    private final long opened = Platform.nanoTime();
     private final Counters counters;
     private final Supplier<RecoveryReport> recovery;
     private final LongSupplier linkedBytes;
@@ -117,8 +117,8 @@ public final class StatsReport {
             Drops drops) {
         List<SegmentStats> list = segments.list().stream().map(Segment::stats).toList();
         return new Stats(
-                Instant.now(),
-                System.nanoTime() - opened,
+                Platform.now(),
+                Platform.nanoTime() - opened,
                 keydir.count(),
                 lastVersion,
                 space(segments, list, pinnedBySnapshots),

@@ -1,11 +1,11 @@
 package io.stave.engine.transaction;
 
+import io.stave.engine.lock.Platform;
 import java.util.Comparator;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 
 /** What other threads see of a call while it is in the {@link TurnQueue}. */
 final class Claim {
@@ -82,7 +82,7 @@ final class Claim {
 
     void wakeWaiters() {
         for (Thread waiter = waiters.poll(); waiter != null; waiter = waiters.poll()) {
-            LockSupport.unpark(waiter);
+            Platform.unpark(waiter);
         }
     }
 }

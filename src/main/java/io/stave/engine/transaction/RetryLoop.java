@@ -9,12 +9,12 @@ import io.stave.engine.common.NanoClock;
 import io.stave.engine.common.TransactionCounters;
 import io.stave.engine.events.JfrEvents;
 import io.stave.engine.lock.Interrupts;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.lock.StackGuard;
 import io.stave.engine.write.DirectWriteGuard;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -199,7 +199,7 @@ public final class RetryLoop {
     /** Pauses now and then, so that a burst of plain writes does not use up all attempts. */
     private static void backOff(int conflicts) {
         if (conflicts % ATTEMPTS_PER_PAUSE == 0) {
-            Interrupts.sleepThrough(ThreadLocalRandom.current().nextLong(MAX_PAUSE_NANOS));
+            Interrupts.sleepThrough(Math.floorMod(Platform.randomLong(), MAX_PAUSE_NANOS));
         }
     }
 

@@ -3,9 +3,9 @@ package io.stave.engine.write;
 import io.stave.Overflow;
 import io.stave.StoreBusyException;
 import io.stave.engine.common.Worker;
+import io.stave.engine.lock.Mutex;
 import java.util.ArrayDeque;
 import java.util.List;
-import java.util.concurrent.locks.Condition;
 
 /**
  * Limits the bytes of asynchronous writes in flight. Waiters are served in FIFO order, since small writes would
@@ -14,7 +14,7 @@ import java.util.concurrent.locks.Condition;
 final class AsyncWriteLimiter {
 
     private final long limit;
-    private final Condition released;
+    private final Mutex lock;
     private final Worker completer;
     private final Runnable ensureOpen;
     private final ArrayDeque<Object> waiting = new ArrayDeque<>();
@@ -23,13 +23,13 @@ final class AsyncWriteLimiter {
     /**
      * Creates a limiter with nothing in flight.
      *
-     * @param released a condition of the {@link WriteQueue} lock
+     * @param lock the {@link WriteQueue} lock
      * @param completer the worker that releases bytes, and therefore must never wait for them
      * @param ensureOpen throws if the store is closed or has stopped, which ends the wait
      */
-    AsyncWriteLimiter(long limit, Condition released, Worker completer, Runnable ensureOpen) {
+    AsyncWriteLimiter(long limit, Mutex lock, Worker completer, Runnable ensureOpen) {
         this.limit = limit;
-        this.released = released;
+        this.lock = lock;
         this.completer = completer;
         this.ensureOpen = ensureOpen;
     }
@@ -50,12 +50,12 @@ final class AsyncWriteLimiter {
         waiting.add(turn);
         try {
             do {
-                released.awaitUninterruptibly();
+                lock.await();
                 ensureOpen.run();
             } while (waiting.peek() != turn || !fits(bytes));
         } finally {
             waiting.remove(turn);
-            released.signalAll(); // the next waiter may fit too
+            lock.signalAll(); // the next waiter may fit too
         }
     }
 
@@ -71,12 +71,12 @@ final class AsyncWriteLimiter {
         for (WriteGroup.AsyncWrite<?> write : writes) {
             pending -= write.bytes();
         }
-        released.signalAll();
+        lock.signalAll();
     }
 
     /** Wakes all waiters so that they notice that the store is closed or has stopped. */
     void wakeAll() {
-        released.signalAll();
+        lock.signalAll();
     }
 
     long pending() {

@@ -12,6 +12,7 @@ import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.segment.DropChanges;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.lock.Leadership;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.EngineContext;
 import io.stave.engine.log.GroupRecords;
@@ -147,9 +148,9 @@ public final class GroupCommit {
             Segment segment = NoInline.get(() -> log.append(records, group.force()));
             boolean force = group.force() || needsSync(records);
             if (force) {
-                long start = System.nanoTime();
+                long start = Platform.nanoTime();
                 log.force();
-                group.forceNanos = System.nanoTime() - start;
+                group.forceNanos = Platform.nanoTime() - start;
             }
             boolean loading = !keydirLoaded.getAsBoolean();
             if (loading) {

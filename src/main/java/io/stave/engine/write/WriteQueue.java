@@ -13,6 +13,7 @@ import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.lock.Leadership;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.lock.StackGuard;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.EngineContext;
@@ -20,7 +21,6 @@ import io.stave.engine.log.GroupRecords;
 import io.stave.internal.NoInline;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.Condition;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -68,7 +68,6 @@ public final class WriteQueue {
     private final PendingWrites pending;
 
     private final Mutex lock = new Mutex(LockRank.WRITE_QUEUE);
-    private final Condition idle = lock.newCondition();
 
     @GuardedBy("lock")
     private final GroupQueue groups;
@@ -77,7 +76,7 @@ public final class WriteQueue {
     private final AsyncWriteLimiter async;
 
     // Yields while waiting, because the woken writers may need the leader's processor.
-    private final CommitDelay commitDelay = new CommitDelay(NanoClock.SYSTEM, Thread::yield);
+    private final CommitDelay commitDelay = new CommitDelay(NanoClock.SYSTEM, Platform::yieldProcessor);
 
     private final Runnable asLeader = this::lead;
 
@@ -107,7 +106,7 @@ public final class WriteQueue {
         this.completer = store.worker("stave-complete", () -> Worker.UNTIL_WOKEN);
         this.groups = new GroupQueue(groupLimit);
         this.pending = new PendingWrites(lock, groups);
-        this.async = new AsyncWriteLimiter(asyncLimit, lock.newCondition(), completer, this::ensureStillOpen);
+        this.async = new AsyncWriteLimiter(asyncLimit, lock, completer, this::ensureStillOpen);
         this.nextSequence = nextSequence;
     }
 
@@ -276,7 +275,7 @@ public final class WriteQueue {
             closed = true;
             async.wakeAll();
             while (hasLeader) {
-                idle.awaitUninterruptibly();
+                lock.await();
             }
         } finally {
             lock.unlock();
@@ -423,7 +422,7 @@ public final class WriteQueue {
             ended = endWaiting(failure, ended);
             assert leadership.end();
             hasLeader = false;
-            idle.signalAll();
+            lock.signalAll();
             async.wakeAll();
         } finally {
             lock.unlock();
@@ -454,7 +453,7 @@ public final class WriteQueue {
             if (groups.isEmpty()) {
                 hasLeader = false;
                 pending.drained();
-                idle.signalAll();
+                lock.signalAll();
             } else if (next.firstWaiting() == null) {
                 leadInBackground = true;
             } else if (quick && next.isShort()) {

@@ -11,6 +11,7 @@ import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.lock.Interrupts;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.read.VersionedValue;
@@ -18,7 +19,6 @@ import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -446,7 +446,7 @@ public final class WriteRequest {
                 spins--;
                 Thread.onSpinWait();
             } else {
-                LockSupport.park(this);
+                Platform.park(this, Long.MAX_VALUE);
                 interrupted |= Thread.interrupted();
             }
         }
@@ -473,7 +473,7 @@ public final class WriteRequest {
         Thread waiting = thread;
         state = now;
         if (waiting != Thread.currentThread()) {
-            LockSupport.unpark(waiting);
+            Platform.unpark(waiting);
         }
     }
 

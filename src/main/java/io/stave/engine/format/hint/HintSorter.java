@@ -1,10 +1,10 @@
 package io.stave.engine.format.hint;
 
 import io.stave.engine.format.segment.KeyEntry;
+import io.stave.engine.lock.Platform;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
-import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Sorts up to {@link #MAX_BYTES} bytes of hint entries by key, in unsigned byte order.
@@ -35,7 +35,7 @@ public final class HintSorter {
     private long[] words = new long[64];
     private int end;
     private int count;
-    private long random = ThreadLocalRandom.current().nextLong();
+    private long random = Platform.randomLong();
     private final HintCursor cursor = new HintCursor();
 
     public HintSorter() {}

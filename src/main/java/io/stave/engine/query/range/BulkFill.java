@@ -2,9 +2,11 @@ package io.stave.engine.query.range;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.StaveException;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.Scheduler;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.query.rangeindex.Leaf;
 import io.stave.engine.query.rangeindex.RangeIndex;
 import io.stave.engine.read.SegmentReplacedException;
@@ -15,7 +17,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,9 +30,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BulkFill {
 
-    /** A program with fewer scans gains nothing. They also warm up the merge of runs, which a pass shares with them. */
-    static final int MIN_MISSES = 1024;
-
     private static final int FIRST_MULTIPLE = 32;
     private static final int MAX_SPACES = 16;
 
@@ -39,7 +37,7 @@ public final class BulkFill {
     private static final long BUSY_NANOS = 100_000;
 
     /** Where the scans of one key space have missed since its last pass. */
-    private static final class Demand {
+    private final class Demand {
         final byte[] space;
         final AtomicLong creditNanos = new AtomicLong();
         volatile int multiple = FIRST_MULTIPLE;
@@ -60,17 +58,18 @@ public final class BulkFill {
         void add(int count, byte[] low, byte[] high, long nanos) {
             lowest = misses == 0 || Bounds.compare(low, lowest) < 0 ? low : lowest;
             highest = misses == 0 || Bounds.compare(high, highest) > 0 ? high : highest;
-            misses = Math.min(MIN_MISSES, misses + count);
+            misses = Math.min(minMisses, misses + count);
             creditNanos.addAndGet(nanos * multiple);
         }
 
         boolean isDue() {
-            return misses == MIN_MISSES && creditNanos.get() > 0;
+            return misses == minMisses && creditNanos.get() > 0;
         }
     }
 
     private final RangeIndex index;
     private final Scheduler scheduler;
+    private final int minMisses;
     private final Mutex lock = new Mutex();
 
     @GuardedBy("lock")
@@ -84,9 +83,10 @@ public final class BulkFill {
     private final AtomicBoolean running = new AtomicBoolean();
     private volatile boolean closed;
 
-    public BulkFill(RangeIndex index, Scheduler scheduler) {
+    public BulkFill(RangeIndex index, EngineSettings settings) {
         this.index = index;
-        this.scheduler = scheduler;
+        this.scheduler = settings.scheduler();
+        this.minMisses = settings.index().fillMisses();
     }
 
     RangeIndex index() {
@@ -140,9 +140,9 @@ public final class BulkFill {
         try {
             boolean more = true;
             while (more && !closed && demand.creditNanos.get() > 0) {
-                long start = System.nanoTime();
+                long start = Platform.nanoTime();
                 more = step(demand, keys);
-                demand.creditNanos.addAndGet(start - System.nanoTime());
+                demand.creditNanos.addAndGet(start - Platform.nanoTime());
             }
         } catch (IOException | StaveException | OutOfMemoryError e) {
             endPass(demand); // scans meet the failure themselves, if it concerns them
@@ -171,7 +171,7 @@ public final class BulkFill {
         demand.next = gap;
         try (RangeIndex.Fill fill = index.beginBulkFill(gap, end)) {
             if (fill == null) {
-                LockSupport.parkNanos(BUSY_NANOS);
+                Platform.park(null, BUSY_NANOS);
                 return true;
             }
             List<Leaf> leaves = keys.readLeaves(fill, false);

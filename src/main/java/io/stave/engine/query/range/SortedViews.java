@@ -28,21 +28,21 @@ public final class SortedViews {
     /** A build merges about this many bytes of hints in the time of one seek. */
     private static final int BYTES_PER_SEEK = 512;
 
-    /** The fixed cost of a build, in seeks. */
-    private static final int MIN_COST = 1 << 14;
-
     private final Supplier<List<Segment>> segments;
     private final StoreDirectory directory;
     private final Scheduler scheduler;
+    private final long minCost;
     private final Mutex lock = new Mutex(LockRank.JOB_STEP);
     private final AtomicLong seeks = new AtomicLong();
     private final AtomicBoolean running = new AtomicBoolean();
-    private volatile long cost = MIN_COST;
+    private volatile long cost;
     private volatile SortedView current = SortedView.NONE;
     private volatile boolean closed;
 
     public SortedViews(Supplier<List<Segment>> segments, StoreDirectory directory, EngineSettings settings) {
         this.scheduler = settings.scheduler();
+        this.minCost = settings.index().viewSeeks();
+        this.cost = minCost;
         this.segments = segments;
         this.directory = directory;
     }
@@ -97,7 +97,7 @@ public final class SortedViews {
                 // Scans read the segment instead.
             }
         }
-        cost = MIN_COST + bytes / BYTES_PER_SEEK;
+        cost = minCost + bytes / BYTES_PER_SEEK;
         if (seeks.get() < cost) {
             return;
         }

@@ -14,6 +14,7 @@ import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.PerThread;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.query.range.LiveKeys;
 import io.stave.engine.query.range.SortedKeys;
 import io.stave.engine.read.ValueChannel;
@@ -58,7 +59,7 @@ final class OpenSnapshot implements PinnedFiles.Holder {
 
     private final Snapshots snapshots;
     private final SnapshotPoint point;
-    private final long openedNanos = System.nanoTime();
+    private final long openedNanos = Platform.nanoTime();
 
     private final AtomicReference<@Nullable SegmentWalk> spareWalk = new AtomicReference<>();
     private final Map<Segment, ReadableFile> segmentFiles = new ConcurrentHashMap<>();

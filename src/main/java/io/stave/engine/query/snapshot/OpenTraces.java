@@ -1,5 +1,6 @@
 package io.stave.engine.query.snapshot;
 
+import io.stave.engine.lock.Platform;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -16,13 +17,13 @@ final class OpenTraces {
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
     private volatile boolean unlimited;
-    private long secondStart = System.nanoTime();
+    private long secondStart = Platform.nanoTime();
     private int taken;
 
     /** Returns null if there have been too many. */
     @Nullable
     Throwable capture() {
-        long now = System.nanoTime();
+        long now = Platform.nanoTime();
         if (now - secondStart >= SECOND) {
             secondStart = now;
             taken = 0;

@@ -14,6 +14,7 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.FingerprintTable;
 import io.stave.engine.keydir.TableMemory;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.lock.StackGuard;
 import io.stave.engine.log.EngineContext;
 import io.stave.engine.query.range.LiveKeys;
@@ -324,14 +325,14 @@ public final class Snapshots {
         long oldest = oldestOpenedNanos;
         return count == 0
                 ? new Stats.Snapshots(0, 0, 0)
-                : new Stats.Snapshots(count, System.nanoTime() - oldest, undo.bytes());
+                : new Stats.Snapshots(count, Platform.nanoTime() - oldest, undo.bytes());
     }
 
     /** Adds the open transactions to their counters. */
     public Stats.Transactions transactionStats(TransactionCounters counters) {
         int count = transactionCount;
         long oldest = oldestTransactionNanos;
-        return counters.stats(count, count == 0 ? 0 : System.nanoTime() - oldest);
+        return counters.stats(count, count == 0 ? 0 : Platform.nanoTime() - oldest);
     }
 
     /** Returns what the open snapshots with a lower sequence than this may see. */

@@ -68,10 +68,10 @@ class BulkFillTest {
     @Test
     void tableThatScansKeepMissingIsIndexedBesideWrites() throws IOException {
         try (Stave store = open(64 << 20)) {
-            scan(store, BulkFill.MIN_MISSES - 1);
+            scan(store, IndexSettings.DEFAULT.fillMisses() - 1);
             long ownFills = store.stats().rangeIndex().bytes();
 
-            scan(store, BulkFill.MIN_MISSES);
+            scan(store, IndexSettings.DEFAULT.fillMisses());
             Background.await(() -> {
                 int key = random.nextInt(2 * KEYS);
                 if (expected.add(key)) {
@@ -102,12 +102,12 @@ class BulkFillTest {
                 byte[] customer = Codec.STRING.encode("customer" + random.nextInt(KEYS / 10) + "\0");
                 assertEquals(10, store.prefix(customer).first(10).size());
             };
-            for (int i = 1; i < BulkFill.MIN_MISSES; i++) {
+            for (int i = 1; i < IndexSettings.DEFAULT.fillMisses(); i++) {
                 page.run();
             }
             long ownFills = store.stats().rangeIndex().bytes();
 
-            for (int i = 0; i < BulkFill.MIN_MISSES; i++) {
+            for (int i = 0; i < IndexSettings.DEFAULT.fillMisses(); i++) {
                 page.run();
             }
             Background.await(() -> store.stats().rangeIndex().bytes() > 5 * ownFills);
@@ -118,7 +118,7 @@ class BulkFillTest {
     void passStopsBelowTheLimit() throws IOException {
         long limit = 1 << 20;
         try (Stave store = open(limit)) {
-            scan(store, 2 * BulkFill.MIN_MISSES);
+            scan(store, 2 * IndexSettings.DEFAULT.fillMisses());
             Background.await(() -> store.stats().rangeIndex().bytes() > limit / 4 * 3);
             scan(store, 100);
             assertTrue(store.stats().rangeIndex().bytes() <= limit);

@@ -1,0 +1,107 @@
+package io.stave.engine.lock;
+
+import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The engine's only access to what differs between two runs of the same calls: time, blocking, new threads and random
+ * numbers. Each method calls the JDK, except on a {@link ControlledThread}, with which a test decides all of these.
+ *
+ * <p>The clock by which values expire is separate, since applications may replace it.
+ */
+public final class Platform {
+
+    private static final long ORIGIN = System.nanoTime();
+
+    private Platform() {}
+
+    /** Monotonic, non-negative nanoseconds. */
+    public static long nanoTime() {
+        return Thread.currentThread() instanceof ControlledThread controlled
+                ? controlled.nanoTime()
+                : System.nanoTime() - ORIGIN;
+    }
+
+    /** The system's time of day. */
+    public static Instant now() {
+        return Thread.currentThread() instanceof ControlledThread controlled ? controlled.now() : Instant.now();
+    }
+
+    /** Like {@link LockSupport#parkNanos(Object, long)}. {@code Long.MAX_VALUE} is no timeout. */
+    public static void park(@Nullable Object blocker, long nanos) {
+        if (Thread.currentThread() instanceof ControlledThread controlled) {
+            controlled.park(nanos);
+        } else if (nanos == Long.MAX_VALUE) {
+            LockSupport.park(blocker);
+        } else {
+            LockSupport.parkNanos(blocker, nanos);
+        }
+    }
+
+    public static void unpark(@Nullable Thread thread) {
+        if (thread instanceof ControlledThread controlled) {
+            controlled.unpark();
+        } else {
+            LockSupport.unpark(thread);
+        }
+    }
+
+    /** For a loop that polls until another thread has made progress. */
+    @SuppressWarnings("ThreadPriorityCheck") // that thread may be waiting for this processor
+    public static void yieldProcessor() {
+        if (Thread.currentThread() instanceof ControlledThread controlled) {
+            controlled.yieldProcessor();
+        } else {
+            Thread.yield();
+        }
+    }
+
+    /** Like {@link CompletableFuture#join}. */
+    public static <T> T join(CompletableFuture<T> future) {
+        if (Thread.currentThread() instanceof ControlledThread controlled) {
+            controlled.awaitDone(future);
+        }
+        return future.join();
+    }
+
+    static void beforeLock(Mutex mutex) {
+        if (Thread.currentThread() instanceof ControlledThread controlled) {
+            controlled.awaitAvailable(mutex);
+        }
+    }
+
+    static boolean hasControlledWaiters(Mutex mutex) {
+        return Thread.currentThread() instanceof ControlledThread controlled && controlled.isAwaited(mutex);
+    }
+
+    /** Starts a task on another thread, which is one of the pool unless the caller is controlled. */
+    public static void execute(Executor pool, Runnable task) {
+        if (Thread.currentThread() instanceof ControlledThread controlled) {
+            controlled.spawn(task);
+        } else {
+            pool.execute(task);
+        }
+    }
+
+    public static int processors() {
+        return Thread.currentThread() instanceof ControlledThread controlled
+                ? controlled.processors()
+                : Runtime.getRuntime().availableProcessors();
+    }
+
+    /** A number that differs between processes, but may be predictable. */
+    public static long randomLong() {
+        return Thread.currentThread() instanceof ControlledThread controlled
+                ? controlled.randomLong()
+                : ThreadLocalRandom.current().nextLong() ^ System.nanoTime();
+    }
+
+    /** Whether the caller's random numbers must all come from {@link #randomLong}. */
+    public static boolean isSeeded() {
+        return Thread.currentThread() instanceof ControlledThread;
+    }
+}
