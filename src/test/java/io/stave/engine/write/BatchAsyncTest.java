@@ -30,7 +30,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.AbstractQueuedSynchronizer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -208,7 +207,7 @@ class BatchAsyncTest {
         Background<BatchResult> large =
                 Background.run(() -> get(store.applyAsync(of(2 * LIMIT)))).awaitWaiting();
         Background<Long> small = Background.run(() -> get(store.putAsync(KEY, VALUE)))
-                .awaitParkedOn(AbstractQueuedSynchronizer.ConditionObject.class);
+                .awaitWaitingIn(AsyncWriteLimiter.class);
         assertFalse(small.done());
         CompletableFuture<Long> refusing = store.putAsync(key(1), VALUE, REFUSE);
         directory.open(gate);
