@@ -135,10 +135,12 @@ final class WriterChangeSource implements ChangeSource {
     }
 
     @Override
-    public void sync() {
-        if (!errorHandler.failed()) {
-            sync.run();
+    public boolean sync() {
+        if (errorHandler.failed()) {
+            return false;
         }
+        sync.run();
+        return true;
     }
 
     @Override

@@ -59,8 +59,11 @@ final class ChangeCursor implements Changes.Cursor {
     /** Whether a record in this window was skipped in favor of one in a later window. */
     private boolean skippedAhead;
 
-    /** Whether that later record may not be durable yet, so that the head would not include it. */
+    /** Whether that later record, or one before the baseline, may not be durable yet, so that the head would lack it. */
     private boolean needsSync;
+
+    /** Whether this window may lack such a record, because the store has stopped and cannot sync it. */
+    private boolean headIsBehind;
 
     // See ResumeToken.
     private final long baseline;
@@ -91,7 +94,7 @@ final class ChangeCursor implements Changes.Cursor {
         this.witness = start.witness();
         this.epoch = start.epoch();
         this.exact = position == version;
-        this.needsSync = !exact && version < baseline;
+        this.needsSync = version < baseline;
     }
 
     @Override
@@ -166,10 +169,7 @@ final class ChangeCursor implements Changes.Cursor {
 
     private Window search() throws IOException {
         feed.follow();
-        if (needsSync) {
-            source.sync();
-            needsSync = false;
-        }
+        needsSync = needsSync && !source.sync();
         long sealed = source.history().last();
         ChangeSource.DurableState moment = source.now();
         drops = reads.drops();
@@ -179,6 +179,7 @@ final class ChangeCursor implements Changes.Cursor {
         if (found.end() == End.HEAD && drops.haveExisted()) { // merges remove the record that ends a drop
             found = new Window(found.places(), Math.max(found.last(), Math.min(sealed, moment.version())), End.HEAD);
         }
+        headIsBehind = needsSync;
         exact &= found.end() != End.MERGED;
         skippedAhead = false;
         dependOn(found.last());
@@ -197,7 +198,7 @@ final class ChangeCursor implements Changes.Cursor {
     private void finish(Window consumed) {
         window = null;
         position = consumed.last();
-        boolean head = consumed.end() == End.HEAD;
+        boolean head = consumed.end() == End.HEAD && !headIsBehind;
         exact = !skippedAhead && (exact || head);
         if (head) {
             position = Math.max(position, baseline);

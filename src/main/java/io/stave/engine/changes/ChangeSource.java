@@ -54,8 +54,11 @@ public interface ChangeSource {
         return condition.getAsBoolean();
     }
 
-    /** Waits for the writes in flight and makes all writes durable, so that the next state includes them. */
-    void sync();
+    /**
+     * Waits for the writes in flight and makes all writes durable, so that the next state includes them. Returns false
+     * if the store has stopped.
+     */
+    boolean sync();
 
     /** Wakes threads blocked in {@link #await}. */
     void wake();

@@ -70,7 +70,9 @@ final class ReadOnlyChangeSource implements ChangeSource {
 
     /** Does nothing, since a view contains only durable writes. */
     @Override
-    public void sync() {}
+    public boolean sync() {
+        return true;
+    }
 
     /** Does nothing, since {@link #await} polls. */
     @Override

@@ -48,7 +48,7 @@ public final class ChangeRetention {
     @GuardedBy("mutex")
     private boolean noted;
 
-    /** The {@link System#nanoTime} at which the clock was found to have gone back, or 0. */
+    /** The {@link Platform#nanoTime} at which the clock was found to have gone back, or 0. */
     private long behindSince;
 
     private List<Mark> marks = new ArrayList<>();
