@@ -445,10 +445,12 @@ public final class ActiveLog implements AutoCloseable {
     public void close() {
         SegmentAppender left = unused == null ? next.end() : unused;
         if (left != null) {
-            // It was never added to the live segments, so nothing else releases its mapping.
-            left.segment().mapping().release();
             unsealed.addIfAbsent(left);
         }
+        // Those that were never used are not among the live segments, so nothing else releases their mappings.
+        unsealed.stream()
+                .filter(SegmentAppender::isEmpty)
+                .forEach(empty -> empty.segment().mapping().release());
         hints.close();
         CloseHelper.closeAll(unsealed);
     }

@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Options;
 import io.stave.Stave;
+import io.stave.StoreFullException;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.format.manifest.ManifestFile;
@@ -13,6 +15,7 @@ import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
+import io.stave.engine.io.Fault;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.SimulatedDirectory;
@@ -96,6 +99,23 @@ class DropFormatTest extends DropStores {
         Stave.restore(path.resolve("checkpoint"), path.resolve("restored"));
         try (Stave store = Stave.open(path.resolve("restored"), OPTIONS)) {
             assertEquals(List.of("b"), keys(store));
+        }
+    }
+
+    @Test
+    void unusedSegmentOfTheOldFormatIsUnmappedEvenIfItCannotBeRemoved() {
+        for (int failing = 1; failing < 12; failing++) {
+            SimulatedDirectory files = new SimulatedDirectory();
+            Stave store = Engine.open(files, Options.defaults().segmentLength(4096), true);
+            store.put(new byte[] {1}, new byte[3000]);
+            store.put(new byte[] {2}, new byte[1]); // so that the next segment is created
+            files.failFrom(failing, Fault.ENOSPC.on(Fault.Call.CREATE));
+            try (store) {
+                store.dropPrefix(new byte[] {1});
+            } catch (StoreFullException e) {
+                // The disk was full before the drop was written.
+            }
+            assertEquals(List.of(), files.leaks());
         }
     }
 }
