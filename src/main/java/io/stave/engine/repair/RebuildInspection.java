@@ -169,13 +169,18 @@ final class RebuildInspection {
                 || merged.segment(segment.id()).isPresent()) {
             return false;
         }
-        if (segment.isOutput() || !directory.exists(segment.name())) {
+        if (segment.isOutput()) {
             return true;
         }
         // A segment of the log gets its id some time before it is listed.
         SequenceSet sequences = new SequenceSet();
-        new Salvage(directory, NO_CEILING, segment.unsealed(), Salvage.WHOLE_FILE)
-                .walk(record -> sequences.add(record.sequence()));
+        if (directory.exists(segment.name())) {
+            new Salvage(directory, NO_CEILING, segment.unsealed(), Salvage.WHOLE_FILE)
+                    .walk(record -> sequences.add(record.sequence()));
+        } else {
+            List<Damage.LostRecord> hinted = missing(segment).records();
+            Objects.requireNonNullElse(hinted, List.<Damage.LostRecord>of()).forEach(record -> sequences.add(record.version()));
+        }
         return sequences.size() > 0 && sequences.max() <= ManifestEditor.lastKnownSequence(merged);
     }
 
@@ -240,10 +245,7 @@ final class RebuildInspection {
     /** Lists a segment as it is, plans to rewrite it, or sets it aside. {@code part} is null outside the tail. */
     private void inspect(FoundSegment segment, @Nullable LogPart part) throws IOException {
         if (!directory.exists(segment.name())) {
-            ListedSegment entry =
-                    ListedSegment.sealed(segment.storeId(), segment.id(), segment.length(), segment.digest(), 0, 0);
-            damages.add(
-                    RepairInspection.salvage(directory, NO_CEILING, entry, segment.length(), LogParts.MISSING_FILE));
+            damages.add(missing(segment));
             return;
         }
         Scanned scanned = scan(segment, part);
@@ -277,6 +279,12 @@ final class RebuildInspection {
             damages.add(RepairInspection.salvage(directory, NO_CEILING, scanned.entry, scanned.end, reason)
                     .without(duplicates));
         }
+    }
+
+    private Damage missing(FoundSegment segment) throws IOException {
+        ListedSegment entry =
+                ListedSegment.sealed(segment.storeId(), segment.id(), segment.length(), segment.digest(), 0, 0);
+        return RepairInspection.salvage(directory, NO_CEILING, entry, segment.length(), LogParts.MISSING_FILE);
     }
 
     /** {@code entry} is complete only if there is no {@code damage}. {@code end} is as for {@link Salvage}. */

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Stave;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordFormat;
@@ -14,6 +15,7 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.RepairPlan;
+import io.stave.engine.segments.MergedFile;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -191,5 +193,28 @@ class LostDropTest extends RepairedStores {
         RepairPlan plan = rebuild(disk);
         assertNoSuspect(plan);
         assertFalse(plan.rebuild().warnings().toString().contains("missing"));
+    }
+
+    /** The next segment of the log is created before a merge, but is not in its list. */
+    @Test
+    void keysOfALostSegmentThatWasPreallocatedBeforeTheLastMergeAreReported() throws IOException {
+        try (Stave store = open()) {
+            for (int i = 0; i < 40; i++) {
+                store.put(bytes("a"), new byte[300]);
+            }
+            store.merge();
+            store.put(bytes("later"), new byte[1]);
+        }
+        long last = ManifestFile.read(disk).segments().stream()
+                .max(Comparator.comparingLong(ListedSegment::maxSequence))
+                .orElseThrow()
+                .id();
+        Manifest merged = MergedFile.read(disk);
+        List<ListedSegment> earlier =
+                merged.segments().stream().filter(listed -> listed.id() != last).toList();
+        MergedFile.write(disk, merged.withSegments(earlier), Math.max(last, merged.segmentIdCeiling()));
+        disk.delete(SegmentNames.segment(last));
+
+        assertEquals(1, rebuild(disk).losses().keys());
     }
 }
