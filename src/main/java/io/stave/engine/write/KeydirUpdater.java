@@ -9,6 +9,7 @@ import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
+import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.Segment;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class KeydirUpdater {
 
     private final KeyDirectory keydir;
+    private final ReaderEpoch epoch;
     private final LiveSegments segments;
     private final LiveBlobs blobs;
     private final Publication publication;
@@ -48,6 +50,7 @@ public final class KeydirUpdater {
      */
     public KeydirUpdater(
             KeyDirectory keydir,
+            ReaderEpoch epoch,
             LiveSegments segments,
             LiveBlobs blobs,
             Publication publication,
@@ -56,6 +59,7 @@ public final class KeydirUpdater {
         this.lock = publication.lock();
         this.listener = listener;
         this.keydir = keydir;
+        this.epoch = epoch;
         this.segments = segments;
         this.blobs = blobs;
         this.publication = publication;
@@ -126,7 +130,7 @@ public final class KeydirUpdater {
         if (blob != null) {
             blobs.add(segment.handle(), offset, blob, expiry);
         }
-        boolean saved = loading && keydir.find(high, low, key, previous);
+        boolean saved = loading && findSaved(high, low, key);
         boolean replaced = keydir.put(high, low, key, segment.handle(), offset, length, flags, previous);
         listener.put(high, low, key, replaced || saved ? previous : null, expiry);
         if (replaced) {
@@ -144,7 +148,7 @@ public final class KeydirUpdater {
     void delete(long high, int low, Key key, Segment segment, int length) {
         assert lock.isHeldByCurrentThread();
         segment.addTombstone(length);
-        boolean saved = loading && keydir.find(high, low, key, previous);
+        boolean saved = loading && findSaved(high, low, key);
         boolean removed = keydir.remove(high, low, key, previous);
         if (removed || saved) {
             listener.removed(high, low, key, previous);
@@ -157,6 +161,16 @@ public final class KeydirUpdater {
     /** Called before each group. A keydir that is loading does not report what a write replaces in its image. */
     void keydirIsLoading(boolean stillLoading) {
         loading = stillLoading;
+    }
+
+    /** As a reader, because the load frees each table that it has copied (I9). */
+    private boolean findSaved(long high, int low, Key key) {
+        int slot = epoch.enter();
+        try {
+            return keydir.find(high, low, key, previous);
+        } finally {
+            epoch.exit(slot);
+        }
     }
 
     private void removePrevious(@Nullable BlobReference successor) {

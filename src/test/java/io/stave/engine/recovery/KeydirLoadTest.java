@@ -32,10 +32,15 @@ import io.stave.engine.format.image.KeydirImage;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.FileHeader;
+import io.stave.engine.io.Mapping;
+import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.SimulatedProcess;
+import io.stave.engine.recovery.SegmentLoader;
+import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
@@ -43,6 +48,9 @@ import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.GateDirectory.Gate;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -50,6 +58,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -108,6 +117,44 @@ class KeydirLoadTest {
             }
             restart();
         }
+    }
+
+    /** The load unmaps each table that it has copied, as soon as no reader is left (I9). */
+    @Test
+    void writerCountsAsAReaderOfTheSavedTables() throws IOException {
+        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+            IntStream.range(0, KEYS).forEach(i -> store.put(key(i), new byte[1]));
+            StoreInternals.saveImage(store);
+        }
+        restart();
+        List<Boolean> entered = new ArrayList<>();
+        StoreDirectory watched = watching(StoreDirectory.class, disk, "", () -> entered.add(ReaderEpoch.isEntered()));
+        try (Stave store = Engine.open(watched, OPTIONS, EngineSettings.INLINE)) {
+            assertFalse(StoreInternals.keydirLoad(store).isComplete());
+            entered.clear();
+            for (int i = 0; i < KEYS; i++) {
+                store.apply(i % 2 == 0 ? new Batch().delete(key(i)) : new Batch().put(key(i), new byte[1]));
+            }
+            assertEquals(Set.of(true), Set.copyOf(entered));
+        }
+    }
+
+    /** Wraps a directory, its files and their mappings, and reports each access to a mapped table. */
+    private static <T> T watching(Class<T> type, Object target, String name, Runnable access) {
+        InvocationHandler handler = (proxy, method, arguments) -> {
+            if (method.getName().equals("buffer") && name.endsWith(".table")) {
+                access.run();
+            }
+            try {
+                Object result = method.invoke(target, arguments);
+                return result instanceof ReadableFile file
+                        ? watching(ReadableFile.class, file, file.name(), access)
+                        : result instanceof Mapping ? watching(Mapping.class, result, name, access) : result;
+            } catch (InvocationTargetException e) {
+                throw e.getCause();
+            }
+        };
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }
 
     @Test

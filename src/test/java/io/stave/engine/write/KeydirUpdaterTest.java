@@ -15,6 +15,7 @@ import io.stave.engine.keydir.Location;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
+import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.TestSegments;
 import io.stave.engine.support.LogFile;
@@ -39,7 +40,7 @@ class KeydirUpdaterTest {
     private final LiveBlobs blobs = new LiveBlobs();
     private final Publication publication = new Publication(0);
     private final KeydirUpdater keydirUpdater =
-            new KeydirUpdater(keydir, segments, blobs, publication, new Deaf(), offset -> {});
+            new KeydirUpdater(keydir, new ReaderEpoch(), segments, blobs, publication, new Deaf(), offset -> {});
 
     /** The core works without any of the features that are built on it. */
     private static final class Deaf implements PublicationListener {
