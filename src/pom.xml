@@ -64,6 +64,7 @@
 
     <!-- Timeout of a test run, meant only to end a hang. 0 disables it. -->
     <stave.test.seconds>3600</stave.test.seconds>
+    <stave.test.timeout>${stave.test.seconds}</stave.test.timeout>
     <!-- Most tests end before the optimizing compiler pays off. The property silences JDK 24 about JRaft. -->
     <stave.test.jit>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dsun.misc.unsafe.memory.access=allow</stave.test.jit>
   </properties>
@@ -248,7 +249,7 @@
             <!-- A fixed order makes order-dependent failures reproducible. -->
             <runOrder>alphabetical</runOrder>
             <useModulePath>false</useModulePath>
-            <forkedProcessTimeoutInSeconds>${stave.test.seconds}</forkedProcessTimeoutInSeconds>
+            <forkedProcessTimeoutInSeconds>${stave.test.timeout}</forkedProcessTimeoutInSeconds>
             <systemPropertyVariables>
               <jqwik.tries.default>${jqwik.tries.default}</jqwik.tries.default>
               <stave.crash.seed>${stave.test.seed}</stave.crash.seed>
@@ -280,7 +281,7 @@
             <runOrder>alphabetical</runOrder>
             <classesDirectory>${project.build.outputDirectory}</classesDirectory>
             <useModulePath>false</useModulePath>
-            <forkedProcessTimeoutInSeconds>${stave.test.seconds}</forkedProcessTimeoutInSeconds>
+            <forkedProcessTimeoutInSeconds>${stave.test.timeout}</forkedProcessTimeoutInSeconds>
             <systemPropertyVariables>
               <stave.crash.seed>${stave.test.seed}</stave.crash.seed>
             </systemPropertyVariables>
@@ -531,7 +532,8 @@
         <it.test>${campaign}</it.test>
         <stave.test.phase>none</stave.test.phase>
         <excludedGroups/>
-        <stave.test.seconds>0</stave.test.seconds>
+        <!-- A campaign may take stave.test.seconds as its duration. -->
+        <stave.test.timeout>0</stave.test.timeout>
         <stave.test.seed/>
         <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
       </properties>

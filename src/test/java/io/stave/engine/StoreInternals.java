@@ -1,5 +1,6 @@
 package io.stave.engine;
 
+import io.stave.BatchResult;
 import io.stave.CheckpointOptions;
 import io.stave.CheckpointReport;
 import io.stave.Stave;
@@ -11,9 +12,12 @@ import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.log.PeriodicSync;
 import io.stave.engine.merge.BackgroundMerge;
 import io.stave.engine.recovery.KeydirLoad;
+import io.stave.engine.transaction.TransactionContext;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Field;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
@@ -120,6 +124,31 @@ public final class StoreInternals {
     public static CompletableFuture<CheckpointReport> checkpointAsync(
             Stave store, StoreDirectory target, CheckpointOptions options) {
         return components(store).maintenance.checkpoints.start(step -> step.apply(target), options);
+    }
+
+    /** Reports the result of each commit of a transaction or update, on the thread that has made it. */
+    public static void onCommit(Stave store, Consumer<BatchResult> listener) {
+        TransactionContext real = ((Engine) store).transactions();
+        TransactionContext reporting = new TransactionContext(
+                real.store(),
+                real.queue(),
+                real.reads(),
+                real.clock(),
+                real.events(),
+                real.keys(),
+                real.snapshots(),
+                real.published(),
+                real.submit().andThen(request -> listener.accept(request.result())),
+                real.isBlobLength(),
+                real.drops(),
+                real.turns());
+        try {
+            Field field = Engine.class.getDeclaredField("transactions");
+            field.setAccessible(true);
+            field.set(store, reporting);
+        } catch (ReflectiveOperationException e) {
+            throw new AssertionError(e);
+        }
     }
 
     /** Installs a MANIFEST without syncing the log, as the preparation of the next segment does. */

@@ -158,6 +158,11 @@ public final class SimulatedDirectory implements StoreDirectory {
         return Math.max(0, capacity - disk.written());
     }
 
+    /** Returns the used space in bytes. */
+    public synchronized long used() {
+        return disk.written();
+    }
+
     /** Simulates another process filling the disk. */
     public synchronized void fillDisk() {
         capacity = disk.written();
@@ -193,6 +198,11 @@ public final class SimulatedDirectory implements StoreDirectory {
             throw new IllegalStateException("corruption cannot be recorded in the history");
         }
         disk.damage(name, content);
+    }
+
+    /** Inverts a byte in the page cache and on the disk, if the file has it. A second call undoes that. */
+    public synchronized void flip(String name, int offset) {
+        disk.flip(name, offset);
     }
 
     /** The files, mappings, memory and locks that were not closed or released. */

@@ -262,4 +262,19 @@ final class SimulatedDisk {
             mapping.written(0, content);
         }
     }
+
+    void flip(String name, int offset) {
+        Node node = names.get(name);
+        if (node == null || offset >= node.seen.length()) {
+            return;
+        }
+        byte[] flipped = new byte[1];
+        node.seen.read(offset, flipped, 0, 1);
+        flipped[0] ^= (byte) 0xFF;
+        node.seen.write(flipped, 0, 1, offset);
+        if (offset < node.durable.length()) {
+            node.durable.write(flipped, 0, 1, offset);
+        }
+        node.mappings.forEach(mapping -> mapping.written(offset, flipped));
+    }
 }

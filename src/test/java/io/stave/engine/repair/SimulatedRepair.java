@@ -13,6 +13,9 @@ public final class SimulatedRepair {
         if (plan.changesSegments()) {
             Repair.replaceSegments(store, quarantine, plan);
         }
+        for (String table : plan.tables()) {
+            store.delete(table);
+        }
         Repair.replaceHints(store, plan);
         return plan;
     }

@@ -1,0 +1,182 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.CheckpointFile;
+import io.stave.CheckpointOptions;
+import io.stave.CheckpointReport;
+import io.stave.Options;
+import io.stave.ReadOnlyStave;
+import io.stave.StoreClosedException;
+import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.StoreInternals;
+import io.stave.engine.backup.SimulatedRestore;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.lock.Platform;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Checkpoints, which are uploaded by the identities of their files into one bucket that all forks share. */
+final class Backups {
+
+    private record Pending(CompletableFuture<CheckpointReport> report, SimulatedDirectory target, Value[] state, long version) {}
+
+    private record Backup(CheckpointReport report, Value[] state) {}
+
+    private record Copy(SimulatedDirectory files, Value[] state) {}
+
+    private final Simulation run;
+    private final List<Pending> pending = new ArrayList<>();
+    private final List<Backup> backups = new ArrayList<>();
+    private final Map<String, byte[]> bucket = new HashMap<>();
+
+    /** By the name and content of a segment or blob. */
+    private final Map<List<Object>, String> identities = new HashMap<>();
+
+    /** The last checkpoint, which the next may update. */
+    private @Nullable SimulatedDirectory previous;
+
+    /** Copies of the whole directory, to which the store can be rolled back. */
+    private final List<Copy> rollbacks = new ArrayList<>();
+
+    Backups(Simulation run) {
+        this.run = run;
+    }
+
+    void checkpoint(Dice dice) {
+        boolean updates = previous != null && dice.oneIn(2);
+        SimulatedDirectory target = updates ? previous : new SimulatedDirectory();
+        previous = null;
+        CheckpointOptions options = CheckpointOptions.defaults().verify(dice.oneIn(2)).link(dice.oneIn(2));
+        boolean waits = !dice.oneIn(3);
+        run.log((waits ? "checkpoint " : "checkpointAsync ") + options + (updates ? " into the last one" : ""));
+        ProcessDirectory access = run.host.access(target);
+        CompletableFuture<CheckpointReport> report = waits
+                ? CompletableFuture.completedFuture(StoreInternals.checkpoint(run.store(), access, options))
+                : StoreInternals.checkpointAsync(run.store(), access, options);
+        pending.add(new Pending(report, target, run.history.current(), run.history.lastVersion()));
+    }
+
+    /** Uploads the checkpoints that have finished. */
+    void collect() {
+        while (!pending.isEmpty() && pending.get(0).report.isDone()) {
+            Pending next = pending.remove(0);
+            run.tolerating(() -> {
+                try {
+                    upload(Simulation.join(next.report), next);
+                } catch (StoreClosedException e) {
+                    run.log("a close has ended a checkpoint");
+                }
+            });
+        }
+    }
+
+    void awaitAll() {
+        pending.forEach(one -> Platform.join(one.report.handle((report, failure) -> true)));
+        collect();
+    }
+
+    private void upload(CheckpointReport report, Pending taken) {
+        assertTrue(report.version() >= taken.version, "a checkpoint lacks an acknowledged write");
+        run.reachIf(report.kept() > 0, Milestone.CHECKPOINT_UPDATED);
+        SimulatedDirectory files = taken.target.afterCrash(CrashState.syncedOnly());
+        for (CheckpointFile file : report.files()) {
+            byte[] content = Disks.read(files, file.name());
+            assertEquals(file.length(), content.length, file.name());
+            byte[] uploaded = bucket.computeIfAbsent(file.identity(), identity -> content);
+            assertEquals(trimmed(uploaded), trimmed(content), () -> "two " + file.name() + " share an identity");
+            if (file.name().endsWith(".seg") || file.name().endsWith(".blob")) {
+                assertEquals(
+                        identities.computeIfAbsent(List.of(file.name(), trimmed(content)), same -> file.identity()),
+                        file.identity(),
+                        () -> file.name() + " has a new identity");
+            }
+        }
+        backups.add(new Backup(report, taken.state));
+        previous = taken.target;
+    }
+
+    private static ByteBuffer trimmed(byte[] content) {
+        int length = content.length;
+        while (length > 0 && content[length - 1] == 0) {
+            length--;
+        }
+        return ByteBuffer.wrap(content, 0, length);
+    }
+
+    private SimulatedDirectory download(Backup backup) {
+        SimulatedDirectory files = new SimulatedDirectory();
+        backup.report.files().forEach(file -> files.damage(file.name(), bucket.get(file.identity())));
+        return files;
+    }
+
+    /** Reads a backup in place. */
+    void verify(Dice dice) {
+        if (backups.isEmpty()) {
+            return;
+        }
+        Backup backup = dice.among(backups);
+        String name = "the backup at " + backup.report.version();
+        run.log("read " + name);
+        Options options = Options.defaults().clock(Platform::now);
+        try (ReadOnlyStave copy = ReadOnlyEngine.open(run.host.access(download(backup)), options, run.host.settings())) {
+            long from = run.millis();
+            run.reads.all(name, copy).check(Window.of(backup.state, from, run.millis()));
+        }
+    }
+
+    /** Continues on a store that is made from a backup. */
+    void fork(Dice dice) {
+        if (backups.isEmpty()) {
+            checkpoint(dice);
+            return;
+        }
+        Backup backup = dice.oneIn(2) ? backups.get(0) : dice.among(backups);
+        SimulatedDirectory files = download(backup);
+        if (dice.oneIn(2)) {
+            run.log("restore the backup at " + backup.report.version());
+            SimulatedDirectory restored = new SimulatedDirectory();
+            SimulatedRestore.run(run.host.access(files), run.host.access(restored));
+            files = restored.afterCrash(CrashState.syncedOnly());
+        } else {
+            run.log("download the backup at " + backup.report.version());
+        }
+        run.host.close(dice);
+        continueOn(files, backup.state, dice);
+        run.reach(Milestone.FORKED);
+    }
+
+    /** Closes the store, and keeps a copy of its directory or goes back to an earlier one. */
+    void rollBack(Dice dice) {
+        run.host.close(dice);
+        if (dice.below(3) < rollbacks.size()) {
+            run.log("roll the directory back");
+            Copy copy = dice.among(rollbacks);
+            continueOn(copy.files.afterCrash(CrashState.everything()), copy.state, dice);
+            return;
+        }
+        if (run.history.durable() >= run.history.lastVersion() && !run.host.hasWritesInDoubt()) {
+            run.log("copy the directory");
+            rollbacks.add(new Copy(run.host.copy(), run.history.current()));
+        }
+        run.host.open(dice);
+    }
+
+    private void continueOn(SimulatedDirectory files, Value[] state, Dice dice) {
+        run.history.restart(state);
+        run.host.replaceDisk(files);
+        run.host.open(dice);
+        run.check(store -> run.reads.all("the store", store));
+    }
+
+    void forgetTarget() {
+        previous = null;
+    }
+}

@@ -1,0 +1,50 @@
+package io.stave.simulation;
+
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** Runs one seed after the other, and adds up what they have done. */
+final class Campaign {
+
+    private final Set<Milestone> reached = EnumSet.noneOf(Milestone.class);
+    private final Set<Operation> operations = EnumSet.noneOf(Operation.class);
+    private final long started = System.nanoTime();
+    private int runs;
+    private long calls;
+    private long simulatedNanos;
+
+    /** Throws the shrunk failure if the seed has one. */
+    void run(long seed) {
+        Scenario scenario = Scenario.of(seed);
+        Simulation.Result result = Simulation.run(scenario);
+        if (result.failure() != null) {
+            throw new Failure(scenario, result).shrink().toError();
+        }
+        reached.addAll(result.reached());
+        scenario.steps().forEach(step -> operations.add(step.operation()));
+        runs++;
+        calls += result.calls();
+        simulatedNanos += result.nanos();
+    }
+
+    long seconds() {
+        return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - started);
+    }
+
+    /** The milestones that no run has reached, and the operations that none has included. */
+    List<Enum<?>> missing() {
+        return Stream.<Enum<?>>concat(
+                        Stream.of(Milestone.values()).filter(milestone -> !reached.contains(milestone)),
+                        Stream.of(Operation.values()).filter(operation -> !operations.contains(operation)))
+                .toList();
+    }
+
+    @Override
+    public String toString() {
+        return runs + " runs in " + seconds() + " s, " + calls / Math.max(1, seconds()) + " calls per second, "
+                + TimeUnit.NANOSECONDS.toMinutes(simulatedNanos) + " simulated minutes";
+    }
+}

@@ -1,0 +1,80 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Stats;
+import io.stave.engine.common.IndexSettings;
+import io.stave.simulation.KeyUniverse.Span;
+import java.time.Duration;
+import java.util.List;
+
+/** Bounds on the work of calls that programs repeat. Work is counted in reads of files and mappings, never timed. */
+final class Costs {
+
+    /** What a seek may read in each segment. */
+    private static final int READS_PER_SEEK = 8;
+
+    private static final int READS_PER_CLOSE = 4;
+    private static final int SCANS = 100;
+
+    private Costs() {}
+
+    private static int segments(Simulation run) {
+        return run.store().stats().segments().size();
+    }
+
+    /** Programs poll a size as a gauge, so a small write in between must not make it count all keys again. */
+    static void pollSize(Simulation run, Dice dice) {
+        Span span = dice.of(run.keys.all(), run.keys.spaceOf(run.anyKey(dice)));
+        Runnable size = () -> run.check(store -> {
+            Observation seen = new Observation("size of " + span);
+            seen.count(span.first(), span.end(), span.of(store).count());
+            return seen;
+        });
+        long first = run.hardware.readsOf(size);
+        boolean counted = run.hardware.readsOf(size) == 0 && run.store().stats().unfinishedDrops() == 0;
+        Effect effect = dice.of(run.workload.any(dice), run.workload.drop(dice));
+        Writes.make(run, dice, writes -> writes.apply(List.of(effect)));
+        long second = run.hardware.readsOf(size);
+        long allowed = first / 2 + 2L * READS_PER_SEEK * segments(run);
+        if (counted && run.host.isUndisturbed() && effect.end() - effect.first() <= 8) {
+            assertTrue(second <= allowed, () -> "a size takes " + second + " reads again, after " + first + " at first");
+        }
+    }
+
+    /** A process that only gets a key must close without searching the segments. */
+    static void shortProcess(Simulation run, Dice dice) {
+        run.host.restart(dice);
+        run.host.restartIfNeeded(dice);
+        run.check(store -> run.reads.get(store, run.anyKey(dice)));
+        Stats stats = run.store().stats();
+        boolean idle = run.host.isUndisturbed()
+                && stats.unfinishedDrops() == 0
+                && !run.host.options().mergePolicy().isAutomatic();
+        long reads = run.hardware.readsOf(() -> run.host.close(dice));
+        assertTrue(!idle || reads <= READS_PER_CLOSE, () -> "a close takes " + reads + " reads, although nothing was written");
+        run.host.open(dice);
+    }
+
+    /** A range that keeps being scanned is indexed. */
+    static void keepScanning(Simulation run, Dice dice) {
+        IndexSettings index = run.host.settings().index();
+        scan(run, dice);
+        run.idle(Duration.ofSeconds(1));
+        int misses = scan(run, dice);
+        if (run.host.isUndisturbed() && index.fillMisses() < SCANS && index.memory().limit() > 1 << 20) {
+            assertTrue(misses < SCANS / 4, () -> misses + " of " + SCANS + " scans still miss the range index");
+        }
+    }
+
+    /** Returns the number of scans that have read a file. */
+    private static int scan(Simulation run, Dice dice) {
+        int misses = 0;
+        for (int i = 0; i < SCANS; i++) {
+            int key = run.anyKey(dice);
+            Span span = run.keys.between(key, key + 2);
+            misses += Long.signum(run.hardware.readsOf(() -> run.check(store -> run.reads.keys(store, span))));
+        }
+        return misses;
+    }
+}

@@ -1,0 +1,56 @@
+package io.stave.simulation;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A run that has failed. */
+record Failure(Scenario scenario, Simulation.Result result) {
+
+    private static final int MAX_RUNS = 400;
+    private static final int MAX_LINES = 200;
+
+    /** Returns null if the scenario passes. */
+    static @Nullable Failure of(Scenario scenario) {
+        Simulation.Result result = Simulation.run(scenario);
+        return result.failure() == null ? null : new Failure(scenario, result);
+    }
+
+    /** What failures with one cause have in common: the start of the message, without its numbers and details. */
+    String kind() {
+        String words = result.failure().toString().replaceAll("(?s)(\\n|\\[|==>).*", "").replaceAll("\\w*\\d\\w*", "N");
+        return words.substring(0, Math.min(words.length(), 110));
+    }
+
+    /** Removes ever shorter ranges of steps, as long as the run fails in the same way. */
+    Failure shrink() {
+        Failure smallest = this;
+        int runs = 0;
+        int before = Integer.MAX_VALUE;
+        while (smallest.size() < before) {
+            before = smallest.size();
+            for (int length = Math.max(1, before / 2); length > 0; length /= 2) {
+                for (int end = smallest.size(); end > 0 && runs++ < MAX_RUNS; end -= length) {
+                    List<Scenario.Step> steps = new ArrayList<>(smallest.scenario.steps());
+                    steps.subList(Math.max(0, end - length), end).clear();
+                    Failure smaller = of(scenario.with(steps));
+                    smallest = smaller != null && smaller.kind().equals(kind()) ? smaller : smallest;
+                }
+            }
+        }
+        return smallest;
+    }
+
+    private int size() {
+        return scenario.steps().size();
+    }
+
+    AssertionError toError() {
+        List<String> log = result.log();
+        return new AssertionError(
+                result.failure() + "\nRepeat with: mvn test -Dtest=StoreSimulationTest#replay -Dstave.simulation="
+                        + scenario + "\n" + scenario.configuration() + "\n"
+                        + String.join("\n", log.subList(Math.max(0, log.size() - MAX_LINES), log.size())),
+                result.failure());
+    }
+}

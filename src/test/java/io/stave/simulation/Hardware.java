@@ -1,0 +1,84 @@
+package io.stave.simulation;
+
+import io.stave.engine.io.Fault;
+import io.stave.engine.io.Fault.Call;
+import java.util.EnumSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The speed of the disks and the state of the page cache, which all simulated processes share. */
+final class Hardware {
+
+    private static final Set<Call> CHANGES = EnumSet.of(Call.CREATE, Call.WRITE, Call.FORCE, Call.TRUNCATE, Call.RENAME, Call.DELETE, Call.FORCE_NAMES);
+    private static final long CACHED_NANOS = 2_000;
+    private static final long COLD_READ_NANOS = 100_000;
+
+    private final Simulation run;
+    private final VirtualScheduler scheduler;
+    private final Configuration configuration;
+    private long trace;
+    private @Nullable Thread measured;
+    private long reads;
+
+    Hardware(Simulation run) {
+        this.run = run;
+        this.scheduler = run.scheduler;
+        this.configuration = run.configuration;
+    }
+
+    /** Takes the time of a system call. */
+    void call(Call call, String name, long position) {
+        trace = ((trace * 31 + call.ordinal()) * 31 + name.hashCode()) * 31 + position + scheduler.nanos();
+        if (call == Call.READ) {
+            countRead();
+        }
+        boolean syncs = call == Call.FORCE || call == Call.FORCE_NAMES;
+        if (syncs) {
+            scheduler.sleep(configuration.fsyncNanos() / 2 + scheduler.nextInt(configuration.fsyncNanos()));
+        } else {
+            scheduler.spend(CACHED_NANOS);
+        }
+        if (CHANGES.contains(call) && !name.startsWith("STATS")) {
+            run.trace(() -> call + " " + name + (position == 0 ? "" : " at " + position));
+        }
+    }
+
+    void readMapping() {
+        countRead();
+        scheduler.switchPoint();
+    }
+
+    void readColdPage() {
+        countRead();
+        scheduler.sleep(COLD_READ_NANOS);
+    }
+
+    boolean isPageCached() {
+        return scheduler.nextInt(100) >= configuration.coldPercent();
+    }
+
+    long volumeBytes() {
+        return configuration.volumeBytes();
+    }
+
+    boolean lendsMappings() {
+        return configuration.lendsMappings();
+    }
+
+    /** A hash of all file operations so far, and of their times. */
+    long trace() {
+        return trace;
+    }
+
+    /** Returns how often the calling thread reads from a file or a mapping during a call. */
+    long readsOf(Runnable call) {
+        reads = 0;
+        measured = Thread.currentThread();
+        call.run();
+        return reads;
+    }
+
+    private void countRead() {
+        reads += Thread.currentThread() == measured ? 1 : 0;
+    }
+}

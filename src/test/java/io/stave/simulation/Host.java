@@ -1,0 +1,335 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.stave.CorruptionException;
+import io.stave.MergeReport;
+import io.stave.Options;
+import io.stave.SnapshotOverflowException;
+import io.stave.Stave;
+import io.stave.StaveException;
+import io.stave.StoreFailedException;
+import io.stave.StoreFullException;
+import io.stave.StoreIOException;
+import io.stave.StoreListener;
+import io.stave.TransactionConflictException;
+import io.stave.engine.Engine;
+import io.stave.engine.StoreInternals;
+import io.stave.engine.common.EngineSettings;
+import io.stave.engine.common.Scheduler;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.Fault;
+import io.stave.engine.io.Fault.Call;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.lock.Platform;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** The machine of the writing process: its disk, the faults that strike it, and the store's opens and closes. */
+final class Host implements StoreListener {
+
+    private final Simulation run;
+    private final Scheduler timer = new Scheduler(task -> {
+        throw new AssertionError("a thread that the simulation does not control");
+    });
+    private final List<Write> inDoubt = new ArrayList<>();
+
+    private SimulatedDirectory disk = new SimulatedDirectory();
+    private ProcessDirectory process;
+    private Options options = Options.defaults();
+    private EngineSettings settings = EngineSettings.DEFAULT;
+    private @Nullable Stave store;
+    private boolean stopped;
+    private boolean powerFails;
+
+    /** Whether another program takes the free space, or has since the store was opened. */
+    private boolean crowded;
+
+    private boolean damaged;
+
+    /** Counts the events after which a follower may have to start again. */
+    private int disruptions;
+
+    Host(Simulation run) {
+        this.run = run;
+        this.disk.capacity(run.configuration.volumeBytes());
+        this.process = newProcess();
+    }
+
+    Stave store() {
+        return Objects.requireNonNull(store);
+    }
+
+    Options options() {
+        return options;
+    }
+
+    EngineSettings settings() {
+        return settings;
+    }
+
+    SimulatedDirectory disk() {
+        return disk;
+    }
+
+    int disruptions() {
+        return disruptions;
+    }
+
+    /** The files as they are now, without faults and without a limit on space. */
+    SimulatedDirectory copy() {
+        SimulatedDirectory copy = disk.afterCrash(CrashState.everything());
+        copy.capacity(Configuration.LARGE_VOLUME);
+        return copy;
+    }
+
+    ProcessDirectory newProcess() {
+        return access(disk);
+    }
+
+    ProcessDirectory access(SimulatedDirectory directory) {
+        return new ProcessDirectory(directory, run.hardware);
+    }
+
+    // ---- faults
+
+    void crashSoon(Dice dice, boolean powerCut) {
+        int calls = dice.upTo(300) - 1;
+        run.log((powerCut ? "cut the power" : "kill the process") + " after " + calls + " file operations");
+        powerFails |= powerCut;
+        process.dieAfter(calls);
+    }
+
+    void failSoon(Dice dice) {
+        Fault fault = dice.of(
+                Fault.EIO,
+                Fault.EIO.on(Call.READ, Call.OPEN, Call.MAP),
+                Fault.EIO.on(Call.FORCE, Call.FORCE_NAMES),
+                Fault.EIO.on(Call.CREATE, Call.RENAME, Call.DELETE),
+                Fault.EIO_LATE,
+                Fault.ENOSPC,
+                Fault.SHORT_WRITE);
+        int calls = dice.upTo(60);
+        for (int i = dice.oneIn(4) ? dice.upTo(30) : 1; i > 0; i--) {
+            disk.failAt(calls + i - 1, fault);
+        }
+        run.log(fault + " at call " + calls);
+    }
+
+    void crowd(Dice dice) {
+        int left = dice.upTo(200_000) - 1;
+        run.log("another program leaves " + left + " bytes free");
+        disk.capacity(Math.min(run.configuration.volumeBytes(), disk.used() + left));
+        crowded = true;
+        disruptions++;
+    }
+
+    void shiftClock(Dice dice) {
+        long millis = dice.upTo(200_000_000) * dice.of(-1L, 1L);
+        run.log("shift the clock by " + millis + " ms");
+        if (millis < 0) {
+            run.views.closeCursors();
+            run.handles.closeAll();
+            run.history.clockSetBackFrom(run.millis());
+        }
+        run.scheduler.shiftClock(millis);
+    }
+
+    /** Ends all faults. */
+    void heal() {
+        disk.heal();
+        disk.capacity(run.configuration.volumeBytes());
+        process.survive();
+        powerFails &= process.isDead();
+    }
+
+    /** Records that a read may have met a damaged record, which the store remembers until it is closed. */
+    void recordWasDamaged() {
+        damaged = true;
+    }
+
+    /** Whether nothing has gone wrong since the open that could delay the store's work. */
+    boolean isUndisturbed() {
+        return disk.failures() == 0 && !process.isDead() && !crowded && !damaged && !stopped;
+    }
+
+    boolean isSpaceAmple() {
+        return run.configuration.volumeBytes() == Configuration.LARGE_VOLUME && !crowded;
+    }
+
+    boolean needsRestart() {
+        return stopped || process.isDead();
+    }
+
+    /** Fails unless a fault explains the exception. */
+    void excuse(StaveException e) {
+        boolean failing = disk.failures() > 0 || process.isDead();
+        boolean excused;
+        if (e instanceof StoreFullException) {
+            run.reach(Milestone.FULL_DISK);
+            excused = failing || !isSpaceAmple();
+        } else if (e instanceof CorruptionException) {
+            // The blob of an expired value is deleted before its record.
+            excused = damaged || (run.history.latestMillis() > 0 && e.getMessage().contains("a blob of"));
+        } else if (e instanceof SnapshotOverflowException) {
+            run.reach(Milestone.SNAPSHOT_OVERFLOW);
+            excused = options.snapshotBytes() < 1 << 20;
+        } else if (e instanceof StoreIOException) {
+            excused = failing || e.getMessage().contains("Refresh it and read again");
+        } else {
+            excused = failing && e instanceof StoreFailedException;
+        }
+        if (!excused) {
+            throw new AssertionError("no fault explains " + e, e);
+        }
+        stopped |= e instanceof StoreFailedException;
+    }
+
+    /** Records a write that has thrown. */
+    void failed(Write write) {
+        if (!(write.failure instanceof TransactionConflictException && write.call.startsWith(Handles.COMMIT))) {
+            excuse(write.failure);
+            if (needsRestart()) {
+                inDoubt.add(write);
+            }
+        }
+    }
+
+    boolean hasWritesInDoubt() {
+        return !inDoubt.isEmpty();
+    }
+
+    @Override
+    public void stopped(StoreFailedException failure) {
+        stopped = true;
+        if (disk.failures() == 0 && !process.isDead()) {
+            run.scheduler.fail(new AssertionError("the store has stopped without a fault", failure));
+        }
+    }
+
+    @Override
+    public void merged(MergeReport report) {
+        run.reachIf(report.tombstonesDropped() > 0, Milestone.TOMBSTONE_DROPPED);
+        run.reachIf(report.tombstonesKept() > 0, Milestone.TOMBSTONE_KEPT);
+    }
+
+    // ---- opens and closes
+
+    void restartIfNeeded(Dice dice) {
+        while (needsRestart()) {
+            run.reachIf(stopped && !process.isDead(), Milestone.STORE_STOPPED);
+            restart(dice);
+        }
+    }
+
+    void restart(Dice dice) {
+        close(dice);
+        open(dice);
+    }
+
+    /** Kills the process now. */
+    void kill() {
+        run.log("kill the process");
+        process.dieAfter(0);
+    }
+
+    /** Closes the store. That of a dead process can change no file, but its threads must still end. */
+    void close(Dice dice) {
+        boolean viewsFirst = !dice.oneIn(4);
+        if (viewsFirst) {
+            closeViews();
+        }
+        run.log("close");
+        boolean clean = run.tolerating(store()::close) && !needsRestart();
+        store = null;
+        closeViews();
+        run.backups.collect();
+        if (clean) {
+            run.history.durableUpTo(run.history.lastVersion());
+        }
+        endProcess(dice);
+    }
+
+    private void closeViews() {
+        run.views.closeAll();
+        run.handles.closeAll();
+        run.uploads.close();
+        run.followers.pause();
+    }
+
+    private void endProcess(Dice dice) {
+        assertEquals(List.of(), process.held(), "what a closed store still holds");
+        // A failed fsync leaves pages that look clean, until the machine restarts.
+        if ((powerFails && process.isDead()) || disk.failures() > 0) {
+            CrashState state = dice.of(CrashState.syncedOnly(), CrashState.random(dice.seed()), CrashState.random(dice.seed()));
+            run.log("the machine restarts, with the unsynced operations " + state);
+            run.reader.close();
+            disk = disk.afterCrash(state);
+        }
+        process = newProcess();
+        powerFails = false;
+        stopped = false;
+        damaged = false;
+    }
+
+    /** Continues on other files, which the caller has entered into the history. */
+    void replaceDisk(SimulatedDirectory files) {
+        run.reader.close();
+        run.uploads.forget();
+        run.backups.forgetTarget();
+        inDoubt.clear();
+        disk = files;
+        process = newProcess();
+        disruptions++;
+        heal();
+    }
+
+    /** Opens the store, which may crash or fail again, and learns which writes have survived. */
+    void open(Dice dice) {
+        if (settings == EngineSettings.DEFAULT || dice.oneIn(3)) {
+            options = run.configuration.options(dice).clock(Platform::now).listener(this);
+            settings = run.configuration.settings(dice, timer);
+        }
+        if (run.includes(Operation.CLOCK_JUMP) && dice.oneIn(2)) {
+            shiftClock(dice);
+        }
+        for (boolean first = true; store == null; first = false) {
+            if (first && run.includes(Operation.POWER_CUT) && dice.oneIn(6)) {
+                crashSoon(dice, true);
+            } else if (first && run.includes(Operation.IO_ERROR) && dice.oneIn(6)) {
+                failSoon(dice);
+            }
+            SimulatedDirectory before = copy();
+            run.log("open with " + Configuration.describe(options, settings));
+            try {
+                store = Engine.open(process, options, settings);
+                StoreInternals.onCommit(store, run.commits);
+                new Survivors(run, before, inDoubt).enter();
+            } catch (StaveException e) {
+                excuse(e);
+                assertFalse(isUndisturbed(), () -> "cannot open a store that has filled its own disk: " + e);
+                run.reach(Milestone.FAILED_OPEN);
+                heal();
+                endProcess(dice);
+            }
+        }
+        inDoubt.clear();
+        crowded &= disk.used() + disk.free() < run.configuration.volumeBytes();
+    }
+
+    /** Ends all threads, whatever state the run is in. */
+    void abandon() {
+        process.dieAfter(0);
+        List<Runnable> steps = List.of(this::closeViews, run.reader::close, () -> store().close());
+        for (Runnable step : steps) {
+            try {
+                step.run();
+            } catch (RuntimeException | AssertionError e) {
+                // The run has ended or failed already.
+            }
+        }
+    }
+}

@@ -1,0 +1,76 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.cli.CommandResult;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.support.Background;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Runs the commands that inspect a store on a copy of its files, and compares their reports with the model. */
+final class Inspectors {
+
+    private final Path directory;
+
+    private Inspectors(Path directory) {
+        this.directory = directory;
+    }
+
+    /** The commands read the system clock, so a run with expiry is left to {@link Promises#readOnlyReports}. */
+    static void check(Simulation run) {
+        if (run.configuration.expiringPercent() > 0) {
+            return;
+        }
+        run.promises.makeDurable();
+        run.log("stave verify, info and hint show");
+        SimulatedDirectory files = run.host.copy();
+        long keys = Stream.of(run.history.current()).filter(Objects::nonNull).count();
+        // On a thread that is not controlled, since real files have real threads. The simulation stands still.
+        try {
+            Background.start(() -> inspect(files, keys)).join();
+        } catch (Exception e) {
+            throw new AssertionError(e);
+        }
+        run.reach(Milestone.COMMANDS_RAN);
+    }
+
+    private static void inspect(SimulatedDirectory files, long keys) throws IOException {
+        Path directory = Files.createTempDirectory("stave-simulation");
+        try {
+            for (String name : files.list()) {
+                Files.write(directory.resolve(name), files.content(name));
+            }
+            new Inspectors(directory).compare(keys);
+        } finally {
+            for (String name : files.list()) {
+                Files.deleteIfExists(directory.resolve(name));
+            }
+            Files.delete(directory);
+        }
+    }
+
+    private void compare(long keys) {
+        CommandResult verified = CommandResult.of("verify", directory);
+        assertTrue(verified.code() == 0 || verified.out().contains("hint"), verified::toString);
+        String info = CommandResult.of("info", directory, "--json").out();
+        assertEquals(keys, numbers(info, "keys").get(0), "the keys in 'stave info'");
+        String hints = CommandResult.of("hint", "show", directory, "--json").out();
+        long live = numbers(hints, "live").stream().mapToLong(Long::longValue).sum();
+        assertTrue(live <= numbers(info, "live").get(0), () -> "'hint show' finds " + live + " live bytes: " + info);
+    }
+
+    private static List<Long> numbers(String json, String field) {
+        return Pattern.compile("\"" + field + "\" *: *(\\d+)")
+                .matcher(json)
+                .results()
+                .map(match -> Long.parseLong(match.group(1)))
+                .toList();
+    }
+}

@@ -1,0 +1,58 @@
+package io.stave.simulation;
+
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** A state that the runs must reach between them. Otherwise a check would pass without having been tried. */
+enum Milestone {
+    BACKGROUND_MERGE("stave-merge"),
+    BACKGROUND_PURGE("stave-drop"),
+    BACKGROUND_DELETION("stave-delete"),
+    PERIODIC_FSYNC("stave-force"),
+    IMAGE_SAVED("stave-image"),
+    BULK_FILL("stave-index"),
+    SORTED_VIEW("stave-view"),
+    PARALLEL_READS("stave-read"),
+    PARALLEL_RECOVERY("stave-recover"),
+    ASYNCHRONOUS_CHECKPOINT("stave-checkpoint"),
+    OPENED_FROM_IMAGE,
+    TORN_TAIL,
+    UNSYNCED_WRITE_LOST,
+    FAILED_WRITE_SURVIVED,
+    FAILED_OPEN,
+    STORE_STOPPED,
+    FULL_DISK,
+    FULL_DISK_EMPTIED,
+    WRITERS_THROTTLED,
+    TOMBSTONE_KEPT,
+    TOMBSTONE_DROPPED,
+    FORECAST_WITH_DROP,
+    SNAPSHOT_PINS_FILES,
+    SNAPSHOT_OVERFLOW,
+    FUNCTION_RETRIED,
+    HANDLE_CONFLICT,
+    UPLOAD_RESUMED,
+    READER_ADVANCED,
+    CHANGES_LOST,
+    CHECKPOINT_UPDATED,
+    FORKED,
+    DAMAGE_DETECTED,
+    MANIFEST_REBUILT,
+    REPAIR_LOST_KEYS,
+    COMMANDS_RAN;
+
+    /** The thread whose work shows it, if any. */
+    private final String thread;
+
+    Milestone() {
+        this("");
+    }
+
+    Milestone(String thread) {
+        this.thread = thread;
+    }
+
+    static Stream<Milestone> ofThreads(Set<String> names) {
+        return Stream.of(values()).filter(milestone -> names.contains(milestone.thread));
+    }
+}

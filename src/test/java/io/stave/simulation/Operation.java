@@ -1,0 +1,101 @@
+package io.stave.simulation;
+
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiConsumer;
+
+/**
+ * What a step can do. Each run includes only some operations, since one that has all of them rarely gets deep: deletes
+ * keep the store small, and crashes keep its timers from firing.
+ */
+enum Operation {
+    PUT(100, 20, Writes::put),
+    LOAD(80, 8, Writes::load),
+    DELETE(60, 8, Writes::delete),
+    CONDITIONAL(40, 6, Writes::conditional),
+    SET_EXPIRY(30, 4, Writes::setExpiry),
+    BATCH(50, 8, Writes::batch),
+    UPDATE(30, 4, Writes::update),
+    TRANSACTION(40, 6, Writes::transaction),
+    STREAM(30, 4, Writes::stream),
+    ASYNCHRONOUS(30, 5, Writes::asynchronous),
+    CONCURRENT(40, 8, Writes::concurrent),
+    DROP(60, 8, Writes::drop),
+    MANY_DROPS(10, 1, Writes::manyDrops),
+    DELETE_RANGE(30, 2, Writes::deleteRange),
+    UPLOAD(25, 5, (run, dice) -> run.uploads.use(dice)),
+    HANDLE(40, 10, (run, dice) -> run.handles.use(dice)),
+
+    READ(100, 12, (run, dice) -> run.check(store -> run.reads.any("read", store, run.workload.key(dice), dice))),
+    READ_ALL(60, 3, (run, dice) -> run.check(store -> run.reads.all("read all", store))),
+    MANY_READS(40, 2, Operation::manyReads),
+    COUNT(50, 5, (run, dice) -> run.promises.countsAgree(dice)),
+    POLL_SIZE(30, 4, Costs::pollSize),
+    KEEP_SCANNING(20, 1, Costs::keepScanning),
+    CURSOR(40, 6, (run, dice) -> run.views.useCursor(dice)),
+    SNAPSHOT(50, 3, (run, dice) -> run.views.openOrCloseSnapshot(dice)),
+    READ_SNAPSHOT(90, 6, (run, dice) -> run.views.readSnapshot(dice)),
+    READER(50, 8, (run, dice) -> run.reader.use(dice)),
+    FOLLOW(40, 8, (run, dice) -> run.followers.use(dice)),
+    READ_ONLY_REPORTS(30, 1, (run, dice) -> run.promises.readOnlyReports(dice)),
+    COMMANDS(2, 1, (run, dice) -> Inspectors.check(run)),
+
+    SYNC(30, 2, (run, dice) -> run.promises.sync()),
+    MERGE(50, 3, (run, dice) -> run.promises.mergeAll(dice)),
+    MERGE_SOME(40, 3, (run, dice) -> run.promises.mergeSome(dice)),
+    IDLE(70, 6, (run, dice) -> run.idle(Duration.ofMillis(dice.upTo(dice.oneIn(10) ? 100_000 : 5_000)))),
+    SETTLE(30, 1, (run, dice) -> run.promises.settle(dice)),
+    REOPEN(50, 2, (run, dice) -> run.host.restart(dice)),
+    SHORT_PROCESS(20, 2, Costs::shortProcess),
+    CHECKPOINT(40, 4, (run, dice) -> run.backups.checkpoint(dice)),
+    READ_BACKUP(60, 1, (run, dice) -> run.backups.verify(dice)),
+    FORK(30, 1, (run, dice) -> run.backups.fork(dice)),
+    ROLL_BACK(10, 2, (run, dice) -> run.backups.rollBack(dice)),
+
+    KILL(30, 2, (run, dice) -> run.host.crashSoon(dice, false)),
+    POWER_CUT(30, 2, (run, dice) -> run.host.crashSoon(dice, true)),
+    IO_ERROR(20, 3, (run, dice) -> run.host.failSoon(dice)),
+    CROWDED_DISK(10, 1, (run, dice) -> run.host.crowd(dice)),
+    HEAL(90, 1, (run, dice) -> run.host.heal()),
+    FILL_DISK(60, 1, (run, dice) -> run.promises.fillAndEmpty(dice)),
+    CLOCK_JUMP(25, 2, (run, dice) -> run.host.shiftClock(dice)),
+    LOSE_CACHES(25, 2, (run, dice) -> run.repairs.loseCaches(dice)),
+    DAMAGE_RECORD(20, 2, (run, dice) -> run.repairs.overwriteDamagedRecord(dice)),
+    REPAIR(25, 2, (run, dice) -> run.repairs.damageAndRepair(dice));
+
+    /** After these, a feature is in a state that lasts only briefly, or has just been rebuilt. */
+    static final Set<Operation> EVENTS = EnumSet.of(DROP, MANY_DROPS, FORK, ROLL_BACK, CLOCK_JUMP, LOSE_CACHES, REPAIR);
+
+    /** The other ways to look at the store, one of which often follows an event, whether or not the run includes it. */
+    static final List<Operation> INSPECTIONS =
+            List.of(COUNT, POLL_SIZE, FOLLOW, READ_ONLY_REPORTS, COMMANDS, MERGE, CHECKPOINT, REPAIR, READ_ALL);
+
+    /** The share of the runs that include it. */
+    final int percentOfRuns;
+
+    final int weight;
+    private final BiConsumer<Simulation, Dice> action;
+
+    Operation(int percentOfRuns, int weight, Writes.Kind write) {
+        this(percentOfRuns, weight, (run, dice) -> Writes.make(run, dice, write));
+    }
+
+    Operation(int percentOfRuns, int weight, BiConsumer<Simulation, Dice> action) {
+        this.percentOfRuns = percentOfRuns;
+        this.weight = weight;
+        this.action = action;
+    }
+
+    void run(Simulation run, Dice dice) {
+        action.accept(run, dice);
+    }
+
+    /** Enough to start the accelerators of scans. */
+    private static void manyReads(Simulation run, Dice dice) {
+        for (int i = 0; i < 60; i++) {
+            READ.run(run, dice);
+        }
+    }
+}

@@ -1,0 +1,327 @@
+package io.stave.simulation;
+
+import io.stave.engine.io.Fault.Call;
+import io.stave.engine.io.ForceFailedException;
+import io.stave.engine.io.Mapping;
+import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.WritableFile;
+import io.stave.engine.lock.LockOrder;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** One process's access to a simulated disk. Each call takes time, and the process can die before any of them. */
+final class ProcessDirectory implements StoreDirectory {
+
+    private final SimulatedDirectory disk;
+    private final Hardware hardware;
+    private final Map<Object, String> open = new IdentityHashMap<>();
+    private long callsLeft = Long.MAX_VALUE;
+
+    ProcessDirectory(SimulatedDirectory disk, Hardware hardware) {
+        this.disk = disk;
+        this.hardware = hardware;
+    }
+
+    /** After this many more calls, all fail except reads of open files. */
+    void dieAfter(long calls) {
+        callsLeft = Math.min(callsLeft, calls);
+    }
+
+    void survive() {
+        callsLeft = isDead() ? 0 : Long.MAX_VALUE;
+    }
+
+    boolean isDead() {
+        return callsLeft == 0;
+    }
+
+    /** The files, mappings, memory and locks that the process holds. */
+    List<String> held() {
+        return open.values().stream().sorted().toList();
+    }
+
+    private void enter(Call call, String name, long position) throws IOException {
+        LockOrder.checkIo();
+        hardware.call(call, name, position);
+        if (isDead()) {
+            IOException killed = new IOException(name + ": the process was killed");
+            throw call == Call.FORCE || call == Call.FORCE_NAMES ? new ForceFailedException(name, killed) : killed;
+        }
+        callsLeft--;
+    }
+
+    private <T> T hold(T resource, String description) {
+        open.put(resource, description);
+        return resource;
+    }
+
+    @Override
+    public Path path() {
+        return disk.path();
+    }
+
+    @Override
+    public List<String> list() throws IOException {
+        enter(Call.LIST, "", 0);
+        return disk.list();
+    }
+
+    @Override
+    public boolean exists(String name) throws IOException {
+        enter(Call.EXISTS, name, 0);
+        return disk.exists(name);
+    }
+
+    @Override
+    public WritableFile create(String name) throws IOException {
+        enter(Call.CREATE, name, 0);
+        return hold(new Output(disk.create(name)), name);
+    }
+
+    @Override
+    public WritableFile reopen(String name) throws IOException {
+        enter(Call.OPEN, name, 0);
+        return hold(new Output(disk.reopen(name)), name);
+    }
+
+    @Override
+    public boolean link(StoreDirectory source, String name) throws IOException {
+        enter(Call.LINK, name, 0);
+        return disk.link(((ProcessDirectory) source).disk, name);
+    }
+
+    @Override
+    public ReadableFile open(String name) throws IOException {
+        enter(Call.OPEN, name, 0);
+        return hold(new Input(disk.open(name)), name);
+    }
+
+    @Override
+    public void truncate(String name, long length) throws IOException {
+        enter(Call.TRUNCATE, name, length);
+        disk.truncate(name, length);
+    }
+
+    @Override
+    public void rename(String from, String to) throws IOException {
+        enter(Call.RENAME, from, 0);
+        disk.rename(from, to);
+    }
+
+    @Override
+    public boolean delete(String name) throws IOException {
+        enter(Call.DELETE, name, 0);
+        return disk.delete(name);
+    }
+
+    @Override
+    public void forceNames() throws IOException {
+        enter(Call.FORCE_NAMES, "", 0);
+        disk.forceNames();
+    }
+
+    @Override
+    public @Nullable Closeable tryLock(String name) throws IOException {
+        enter(Call.LOCK, name, 0);
+        Closeable lock = disk.tryLock(name);
+        if (lock == null) {
+            return null;
+        }
+        hold(lock, name);
+        return () -> {
+            open.remove(lock);
+            lock.close();
+        };
+    }
+
+    @Override
+    public boolean isLocked(String name) throws IOException {
+        enter(Call.LOCK, name, 0);
+        return disk.isLocked(name);
+    }
+
+    @Override
+    public void force(String name) throws IOException {
+        enter(Call.FORCE, name, 0);
+        disk.force(name);
+    }
+
+    @Override
+    public long usableBytes() throws IOException {
+        enter(Call.SPACE, "", 0);
+        return disk.usableBytes();
+    }
+
+    @Override
+    public long totalBytes() throws IOException {
+        enter(Call.SPACE, "", 0);
+        disk.totalBytes(); // may fail
+        return hardware.volumeBytes();
+    }
+
+    @Override
+    public Mapping allocate(long bytes) {
+        Mapping memory = disk.allocate(bytes);
+        return hold(new Memory(memory), "memory");
+    }
+
+    /** The disk outlives the process. */
+    @Override
+    public void close() {}
+
+    private final class Output implements WritableFile {
+        private final WritableFile file;
+
+        Output(WritableFile file) {
+            this.file = file;
+        }
+
+        @Override
+        public String name() {
+            return file.name();
+        }
+
+        @Override
+        public void write(ByteBuffer source, long position) throws IOException {
+            enter(Call.WRITE, name(), position);
+            file.write(source, position);
+        }
+
+        @Override
+        public void extend(long length) throws IOException {
+            enter(Call.EXTEND, name(), length);
+            file.extend(length);
+        }
+
+        @Override
+        public void force() throws IOException {
+            enter(Call.FORCE, name(), 0);
+            file.force();
+        }
+
+        @Override
+        public void close() throws IOException {
+            open.remove(this);
+            file.close();
+        }
+    }
+
+    private final class Input implements ReadableFile {
+        private final ReadableFile file;
+
+        Input(ReadableFile file) {
+            this.file = file;
+        }
+
+        @Override
+        public String name() {
+            return file.name();
+        }
+
+        @Override
+        public long length() throws IOException {
+            return file.length();
+        }
+
+        @Override
+        public int read(ByteBuffer target, long position) throws IOException {
+            hardware.call(Call.READ, name(), position);
+            return file.read(target, position);
+        }
+
+        @Override
+        public Mapping map(long position, long length) throws IOException {
+            enter(Call.MAP, name(), position);
+            return hold(new MappedFile(file.map(position, length)), "mapping of " + name());
+        }
+
+        @Override
+        public void close() throws IOException {
+            open.remove(this);
+            file.close();
+        }
+    }
+
+    private class Memory implements Mapping {
+        final Mapping mapping;
+
+        Memory(Mapping mapping) {
+            this.mapping = mapping;
+        }
+
+        @Override
+        public ByteBuffer buffer() {
+            return mapping.buffer();
+        }
+
+        @Override
+        public int length() {
+            return mapping.length();
+        }
+
+        @Override
+        public void release() {
+            open.remove(this);
+            mapping.release();
+        }
+    }
+
+    private final class MappedFile extends Memory {
+        MappedFile(Mapping mapping) {
+            super(mapping);
+        }
+
+        /** A reader that loses its turn here holds a buffer that a release would poison. */
+        @Override
+        public ByteBuffer buffer() {
+            ByteBuffer buffer = mapping.buffer();
+            hardware.readMapping();
+            return buffer;
+        }
+
+        @Override
+        public boolean canLend() {
+            return hardware.lendsMappings();
+        }
+
+        @Override
+        public ByteBuffer lend(int offset, int length) {
+            return mapping.lend(offset, length);
+        }
+
+        @Override
+        public void endLoan() {
+            mapping.endLoan();
+        }
+
+        @Override
+        public boolean resident(int offset, int length) {
+            return hardware.isPageCached();
+        }
+
+        @Override
+        public boolean readFile(ByteBuffer target, int offset) {
+            hardware.readColdPage();
+            if (!open.containsKey(this) || offset + target.remaining() > length()) {
+                return false;
+            }
+            target.put(mapping.buffer().slice(offset, target.remaining()));
+            return true;
+        }
+
+        /** The default takes a buffer from a pool that real threads share. */
+        @Override
+        public boolean load(int offset, int length) {
+            hardware.readColdPage();
+            return open.containsKey(this);
+        }
+    }
+}

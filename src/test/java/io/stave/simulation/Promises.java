@@ -1,0 +1,294 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.MergePlan;
+import io.stave.MergePolicy;
+import io.stave.Options;
+import io.stave.ReadOnlyStave;
+import io.stave.SegmentStats;
+import io.stave.Stats;
+import io.stave.Stave;
+import io.stave.StoreHealth;
+import io.stave.StoredRecord;
+import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.lock.Platform;
+import io.stave.simulation.KeyUniverse.Span;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/** Checks what the store promises beyond values: progress, bounds on space and work, and its reports. */
+final class Promises {
+
+    /** The headers and sync markers that a merge may leave or add per segment. */
+    private static final int SEGMENT_OVERHEAD = 200;
+
+    private final Simulation run;
+
+    Promises(Simulation run) {
+        this.run = run;
+    }
+
+    void sync() {
+        run.log("sync");
+        run.store().sync();
+        run.history.durableUpTo(run.history.lastVersion());
+    }
+
+    /** Leaves the store no time to work if it can. */
+    void makeDurable() {
+        if (run.history.durable() < run.history.lastVersion()) {
+            sync();
+        }
+    }
+
+    private LongStream views() {
+        return LongStream.concat(run.views.versions(), run.handles.versions());
+    }
+
+    /** Whether no fault and no lack of space can have kept the store from its work. */
+    private boolean isUnhindered() {
+        return run.host.isUndisturbed() && run.host.isSpaceAmple();
+    }
+
+    /** A count must equal a scan, even where the model allows several results. */
+    void countsAgree(Dice dice) {
+        Span span = dice.of(run.keys.all(), run.keys.spaceOf(run.anyKey(dice)));
+        long before = scan(span);
+        long count = span.of(run.store()).count();
+        long after = scan(span);
+        run.log("count " + span + " -> " + count);
+        assertTrue(after <= count && count <= before, () -> "the count is " + count + ", and a scan finds " + after);
+    }
+
+    private long scan(Span span) {
+        try (Stream<byte[]> keys = span.of(run.store()).keys().stream()) {
+            return keys.count();
+        }
+    }
+
+    // ---- merges
+
+    void mergeSome(Dice dice) {
+        List<Long> chosen = run.store().stats().segments().stream()
+                .map(SegmentStats::id)
+                .filter(id -> dice.oneIn(2))
+                .toList();
+        run.log("merge " + chosen);
+        Writes.make(run, dice, writes -> {
+            try {
+                run.store().merge(run.store().planMerge(chosen).segmentIds());
+            } catch (IllegalArgumentException e) {
+                assertTrue(run.host.options().mergePolicy().isAutomatic(), e::toString); // it was merged meanwhile
+            }
+        });
+    }
+
+    /** A merge must free about what was forecast, and leave only the garbage that snapshots may delay. */
+    void mergeAll(Dice dice) {
+        run.log("merge");
+        Stave store = run.store();
+        Stats before = store.stats();
+        MergePlan plan = store.planMerge();
+        Writes.make(run, dice, writes -> store.merge());
+        Stats after = store.stats();
+        if (!isUnhindered() || run.configuration.expiringPercent() > 0) {
+            return;
+        }
+        long overhead = (long) SEGMENT_OVERHEAD * (before.segments().size() + 1);
+        boolean dropsWait = views().anyMatch(run.history::hasDroppedKeysOf);
+        long delayed = dropsWait ? 5 * longestSegment(after) + after.space().liveBytes() / 4 : 0;
+        assertTrue(dropsWait || after.unfinishedDrops() == 0, "a merge has left a drop unfinished");
+        long garbage = after.space().deadBytes();
+        assertTrue(garbage <= delayed + overhead, () -> "a merge has left " + garbage + " dead bytes: " + after.segments());
+        boolean predictable = !dropsWait
+                && !run.host.options().mergePolicy().isAutomatic()
+                && run.configuration.content() != Configuration.Content.COMPRESSIBLE;
+        if (predictable) {
+            run.reachIf(before.unfinishedDrops() > 0, Milestone.FORECAST_WITH_DROP);
+            long freed = before.space().liveBytes() + before.space().deadBytes() - after.space().liveBytes() - garbage;
+            long tolerance = overhead + before.space().tombstoneBytes();
+            assertEquals(freed, plan.reclaimableBytes(), tolerance, "the forecast of the merge");
+        }
+    }
+
+    private long longestSegment(Stats stats) {
+        return stats.segments().stream()
+                .mapToLong(SegmentStats::length)
+                .reduce(run.host.options().segmentLength(), Math::max);
+    }
+
+    /** Fills a small disk, and takes the documented way out. */
+    void fillAndEmpty(Dice dice) {
+        if (run.configuration.volumeBytes() == Configuration.LARGE_VOLUME) {
+            return;
+        }
+        closeViews(dice);
+        run.reader.close();
+        Write[] last = new Write[1];
+        int keys = run.keys.count();
+        byte[] value = new byte[(int) run.configuration.volumeBytes() / keys / dice.of(1, 1, 2)];
+        int step = Math.max(1, keys / 40);
+        for (int next = 0; next < 2 * keys && (last[0] == null || last[0].failure == null); next += step) {
+            List<Effect> puts = IntStream.range(next, next + step)
+                    .<Effect>mapToObj(key -> run.workload.put(key % keys, value, Value.NO_EXPIRY))
+                    .toList();
+            Writes.make(run, dice, writes -> last[0] = writes.apply(puts));
+        }
+        if (last[0].failure == null || !run.host.isUndisturbed()) {
+            return;
+        }
+        Span most = run.keys.between(1, run.keys.count());
+        Runnable remove = run.includes(Operation.DROP)
+                ? () -> Writes.make(run, dice, writes -> last[0] = writes.dropOne(most))
+                : () -> deleteOneByOne(most, dice, last);
+        remove.run();
+        run.idle(Duration.ofMillis(dice.upTo(100_000)));
+        run.log("merge");
+        assertDoesNotThrow(() -> run.store().merge(), "the way out of a full disk");
+        if (last[0].failure != null) {
+            remove.run();
+            assertNull(last[0].failure, "the way out of a full disk");
+            assertDoesNotThrow(() -> run.store().merge(), "the way out of a full disk");
+        }
+        run.idle(Duration.ofSeconds(5));
+        Writes.make(run, dice, writes -> last[0] = writes.putOne(run.workload.put(0, new byte[100], Value.NO_EXPIRY)));
+        assertNull(last[0].failure, "a put after the disk was emptied");
+        run.reach(Milestone.FULL_DISK_EMPTIED);
+    }
+
+    private void deleteOneByOne(Span span, Dice dice, Write[] last) {
+        for (int key = span.first(); key < span.end(); key++) {
+            List<Effect> delete = List.of(new Effect.Delete(key));
+            if (run.history.current()[key] != null) {
+                Writes.make(run, dice, writes -> last[0] = writes.apply(delete));
+                if (last[0].failure != null) {
+                    run.store().merge();
+                    Writes.make(run, dice, writes -> last[0] = writes.apply(delete));
+                    assertNull(last[0].failure, "a delete after a merge on a full disk");
+                }
+            }
+        }
+    }
+
+    // ---- once the faults have stopped
+
+    private void closeViews(Dice dice) {
+        run.host.heal();
+        run.host.restartIfNeeded(dice);
+        run.views.closeAll();
+        run.handles.closeAll();
+        run.backups.awaitAll();
+        run.uploads.abortAll();
+    }
+
+    /** Left alone, a store makes everything durable, finishes its work, and agrees with the model. */
+    void settle(Dice dice) {
+        closeViews(dice);
+        run.idle(Duration.ofSeconds(10));
+        for (int i = 0; i < 20 && run.store().stats().unfinishedDrops() > 0; i++) {
+            run.idle(Duration.ofSeconds(10));
+        }
+        if (run.host.needsRestart()) {
+            return;
+        }
+        if (isUnhindered()) {
+            run.history.durableUpTo(run.history.lastVersion());
+            run.idle(Duration.ofSeconds(3));
+            checkIdleStore();
+            if (run.includes(Operation.READER)) {
+                run.reader.catchUp();
+            }
+            run.followers.catchUp(dice);
+        }
+        run.check(store -> run.reads.all("the store", store));
+        countsAgree(dice);
+    }
+
+    private void checkIdleStore() {
+        Stats stats = run.store().stats();
+        StoreHealth health = run.store().health();
+        assertTrue(health.ready(), health::describe);
+        assertEquals(0, stats.unfinishedDrops(), "unfinished drops");
+        assertEquals(0, stats.snapshots().open());
+        Observation seen = new Observation("Stats.keys");
+        seen.count(0, run.keys.count(), stats.keys());
+        seen.check(Window.of(run.history.current(), 0, run.millis())); // with expired keys that wait for a sweep
+        MergePolicy policy = run.host.options().mergePolicy();
+        long kept = stats.space().diskBytes() - stats.space().deadBytes();
+        long allowed = (long) (kept * policy.deadRatio() / (1 - policy.deadRatio())) + longestSegment(stats);
+        if (policy.isAutomatic() && run.configuration.expiringPercent() == 0) {
+            assertTrue(stats.space().deadBytes() <= allowed, () -> "garbage stays: " + stats.space() + stats.segments());
+        }
+        if (run.configuration.expiringPercent() == 0) {
+            checkFiles(stats);
+        }
+        run.reachIf(stats.recovery().keydirRestored(), Milestone.OPENED_FROM_IMAGE);
+        run.reachIf(!stats.recovery().cuts().isEmpty(), Milestone.TORN_TAIL);
+        run.reachIf(stats.backPressure().totalNanos() > 0, Milestone.WRITERS_THROTTLED);
+        run.reachIf(stats.transactions().conflicts() > 0, Milestone.FUNCTION_RETRIED);
+    }
+
+    private void checkFiles(Stats stats) {
+        SimulatedDirectory files = run.host.copy();
+        assertEquals(stats.blobs().count(), Disks.list(files, ".blob").size(), "blob files");
+        assertEquals(List.of(), Disks.list(files, ".tmp"));
+        List<String> listed = stats.segments().stream().map(SegmentStats::fileName).toList();
+        List<String> segments = Disks.list(files, ".seg");
+        assertTrue(segments.containsAll(listed) && segments.size() <= listed.size() + 1, () -> segments + " for " + listed);
+        if (stats.keys() >= run.host.settings().imageKeys()) {
+            assertFalse(Disks.list(files, ".table").isEmpty(), "no keydir image is saved");
+        }
+    }
+
+    /** A read-only store's statistics and its walk must agree with the model, also while drops are unfinished. */
+    void readOnlyReports(Dice dice) {
+        makeDurable();
+        long from = run.millis();
+        Options options = Options.defaults().clock(Platform::now);
+        try (ReadOnlyStave copy = ReadOnlyEngine.open(run.host.access(run.host.copy()), options, run.host.settings())) {
+            Observation seen = new Observation("the reports of a read-only copy");
+            run.log(seen.toString());
+            Stats stats = ((ReadOnlyEngine) copy).visibleStats();
+            long[] live = new long[2];
+            copy.walk(record -> {
+                if (record.fate() == StoredRecord.Fate.LIVE) {
+                    live[0]++;
+                    live[1] += record.length();
+                }
+            });
+            seen.count(0, run.keys.count(), stats.keys());
+            seen.count(0, run.keys.count(), live[0]);
+            seen.check(Window.of(run.history.current(), from, run.millis()));
+            if (run.configuration.expiringPercent() == 0) {
+                assertEquals(live[1], stats.space().liveBytes(), "live bytes");
+                long reclaimable = copy.planMerge().reclaimableBytes();
+                assertTrue(reclaimable >= stats.space().deadBytes(), "the forecast leaves out garbage");
+            }
+        }
+    }
+
+    void atTheEnd(Dice dice) {
+        if (views().findAny().isPresent()) {
+            run.tolerating(() -> mergeAll(dice));
+        }
+        settle(dice);
+        run.host.restartIfNeeded(dice);
+        run.host.heal();
+        run.host.restart(dice);
+        run.host.heal();
+        run.host.restartIfNeeded(dice);
+        run.check(store -> run.reads.all("the store", store));
+        run.host.heal();
+        run.host.close(dice);
+        run.reader.close();
+    }
+}

@@ -1,0 +1,88 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Options;
+import io.stave.ReadOnlyStave;
+import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.lock.Platform;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** A read-only store in another process, which outlives the writer unless the machine restarts. */
+final class ReaderProcess {
+
+    private final Simulation run;
+    private @Nullable ProcessDirectory process;
+    private @Nullable ReadOnlyStave reader;
+    private long version;
+
+    ReaderProcess(Simulation run) {
+        this.run = run;
+    }
+
+    ReadOnlyStave store() {
+        if (reader == null) {
+            process = run.host.newProcess();
+            run.log("open a reader");
+            reader = ReadOnlyEngine.open(process, Options.defaults().clock(Platform::now), run.host.settings());
+            version = 0;
+        }
+        return reader;
+    }
+
+    void use(Dice dice) {
+        if (dice.oneIn(15)) {
+            close();
+        } else if (dice.oneIn(3)) {
+            read(view -> run.reads.all(name(), view), Runnable::run);
+        } else {
+            refresh(run.anyKey(dice), dice, Runnable::run);
+        }
+    }
+
+    /** Refreshes and reads. {@code checks} receives the comparison with the model. */
+    void refresh(int key, Dice dice, Consumer<Runnable> checks) {
+        if (run.includes(Operation.READER)) {
+            run.reachIf(store().refresh(), Milestone.READER_ADVANCED);
+            read(view -> dice.oneIn(3) ? run.reads.all(name(), view) : run.reads.any(name(), view, key, dice), checks);
+        }
+    }
+
+    /** After the writer has been idle, the reader must have all its writes. */
+    void catchUp() {
+        store().refresh();
+        assertTrue(store().version() >= run.history.lastVersion(), "a reader lags behind an idle writer");
+        read(view -> run.reads.all(name(), view), Runnable::run);
+    }
+
+    private String name() {
+        return "the reader at " + store().version();
+    }
+
+    private void read(Function<ReadOnlyStave, Observation> read, Consumer<Runnable> checks) {
+        long now = store().version();
+        assertTrue(now >= version, "the version of a reader has decreased");
+        version = now;
+        long from = run.millis();
+        Observation seen = read.apply(store());
+        long to = run.millis();
+        run.log(seen.toString());
+        checks.accept(() -> {
+            run.history.check(seen, now, from, to);
+            run.history.durableUpTo(now);
+        });
+    }
+
+    void close() {
+        if (reader != null) {
+            run.followers.pause();
+            reader.close();
+            reader = null;
+            assertEquals(List.of(), process.held(), "what a closed reader still holds");
+        }
+    }
+}

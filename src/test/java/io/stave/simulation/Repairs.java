@@ -1,0 +1,269 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.CorruptionException;
+import io.stave.Entry;
+import io.stave.MergePolicy;
+import io.stave.Options;
+import io.stave.Stave;
+import io.stave.WriteOptions;
+import io.stave.engine.Engine;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.lock.Platform;
+import io.stave.engine.repair.Damage;
+import io.stave.engine.repair.KeyRecord;
+import io.stave.engine.repair.RepairPlan;
+import io.stave.engine.repair.SimulatedRepair;
+import io.stave.simulation.Observation.Found;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Damages and deletes files. A cache may go without a trace, and any other loss must be reported by the repair. */
+final class Repairs {
+
+    private static final List<String> CACHES = List.of(".hint", ".table", "SUMMARY", "BACKLOG", "STATS", "MERGED");
+
+    private final Simulation run;
+
+    Repairs(Simulation run) {
+        this.run = run;
+    }
+
+    /** Between a close and an open, deletes or damages files on which no content may depend. */
+    void loseCaches(Dice dice) {
+        run.promises.countsAgree(dice);
+        run.host.heal();
+        run.host.close(dice);
+        SimulatedDirectory disk = run.host.disk();
+        run.reader.close();
+        List<String> present = CACHES.stream().filter(kind -> !Disks.list(disk, kind).isEmpty()).toList();
+        for (int i = present.isEmpty() ? 0 : dice.upTo(3); i > 0; i--) {
+            String kind = dice.among(present);
+            List<String> names = Disks.list(disk, kind);
+            if (dice.oneIn(2)) {
+                run.log("delete *" + kind);
+                names.forEach(name -> Disks.delete(disk, name));
+            } else if (!names.isEmpty()) {
+                String name = dice.among(names);
+                flip(disk, name, Disks.read(disk, name).length, dice);
+            }
+        }
+        run.host.open(dice);
+        run.check(store -> run.reads.all("the store", store));
+        run.promises.countsAgree(dice);
+    }
+
+    /** Prefers the ends, where headers and the newest records are. */
+    private void flip(SimulatedDirectory disk, String name, int length, Dice dice) {
+        if (length > 0) {
+            int offset = dice.of(dice.below(length), length - dice.upTo(length), dice.upTo(length) - 1);
+            run.log("flip byte " + offset + " of " + name);
+            disk.flip(name, offset);
+        }
+    }
+
+    /** While the record of a key is damaged, a read must throw, and a write that does not read must work. */
+    void overwriteDamagedRecord(Dice dice) {
+        int key = run.workload.presentKey(dice);
+        Value value = run.history.current()[key];
+        if (value == null || value.bytes.length < 16 || value.expiry != Value.NO_EXPIRY || !quiesce(true)) {
+            return;
+        }
+        SimulatedDirectory disk = run.host.disk();
+        for (String name : Disks.list(disk, ".seg")) {
+            int offset = indexOf(Disks.read(disk, name), value.bytes);
+            if (offset >= 0 && run.host.isUndisturbed()) {
+                int damagedAt = offset + value.bytes.length - 1;
+                run.log("flip the last byte of the value of key " + key + " in " + name);
+                run.host.recordWasDamaged();
+                disk.flip(name, damagedAt);
+                try {
+                    run.reachIf(!run.tolerating(() -> run.check(store -> run.reads.get(store, key))), Milestone.DAMAGE_DETECTED);
+                    overwrite(key, dice);
+                } finally {
+                    disk.flip(name, damagedAt);
+                }
+                return;
+            }
+        }
+    }
+
+    private void overwrite(int key, Dice dice) {
+        Effect effect = dice.oneIn(3) ? new Effect.Delete(key) : run.workload.put(key, dice);
+        Write[] write = new Write[1];
+        if (dice.oneIn(2)) {
+            write[0] = run.handles.commitAlone(effect, dice);
+        } else {
+            Writes.make(run, dice, writes -> write[0] = writes.apply(List.of(effect)));
+        }
+        assertFalse(write[0].failure instanceof CorruptionException, "a damaged key cannot be overwritten");
+    }
+
+    private static int indexOf(byte[] content, byte[] part) {
+        for (int i = 0; i + part.length <= content.length; i++) {
+            if (Arrays.equals(content, i, i + part.length, part, 0, part.length)) {
+                return i;
+            }
+        }
+        return -1;
+    }
+
+    /** Makes all writes durable, and may let the store seal what it can. Returns false if it has failed. */
+    private boolean quiesce(boolean waits) {
+        run.host.heal();
+        run.backups.awaitAll();
+        run.promises.makeDurable();
+        if (waits) {
+            run.idle(Duration.ofSeconds(1));
+        }
+        return !run.host.needsRestart();
+    }
+
+    /** Damages the data or the MANIFEST, repairs the store, and continues with what is left. */
+    void damageAndRepair(Dice dice) {
+        if (!quiesce(dice.oneIn(3))) {
+            return;
+        }
+        if (dice.oneIn(3)) {
+            run.host.kill();
+        }
+        run.host.close(dice);
+        SimulatedDirectory files = run.host.copy();
+        damage(files, dice);
+        RepairPlan plan = repair(files);
+        Options options = Options.defaults().clock(Platform::now).mergePolicy(MergePolicy.manual());
+        Value[] state;
+        try (Stave repaired = Engine.open(run.host.access(files), options, run.host.settings())) {
+            plan.losses().blobs().forEach(put -> repaired.delete(put.key(), put.version(), WriteOptions.defaults()));
+            state = compare(repaired, plan);
+        }
+        run.history.restart(state);
+        run.host.replaceDisk(files);
+        run.host.open(dice);
+    }
+
+    private void damage(SimulatedDirectory files, Dice dice) {
+        List<String> segments = Disks.list(files, ".seg");
+        boolean losesManifest = dice.oneIn(2) && segments.size() > 1; // or nothing may show that this was a store
+        List<String> blobs = Disks.list(files, ".blob");
+        if (!blobs.isEmpty() && dice.oneIn(5)) {
+            delete(files, dice.among(blobs));
+        } else if (!segments.isEmpty() && !dice.oneIn(4)) {
+            String segment = segments.get(segments.size() - dice.upTo(segments.size()));
+            String hint = segment.replace(".seg", ".hint");
+            if (dice.oneIn(4)) {
+                delete(files, hint);
+            }
+            // Nothing can show that the end of the log is missing, unless a hint or the MANIFEST describes it.
+            if (dice.oneIn(5) && !Disks.list(files, hint).isEmpty()) {
+                delete(files, segment);
+            } else {
+                flipInRecord(files, segment, dice);
+            }
+        }
+        if (losesManifest && dice.oneIn(2)) {
+            delete(files, ManifestFile.NAME);
+        } else if (losesManifest) {
+            flip(files, ManifestFile.NAME, Disks.read(files, ManifestFile.NAME).length, dice);
+        }
+    }
+
+    /** Each kind of record is equally likely, since the rare ones are short. The header counts as one. */
+    private void flipInRecord(SimulatedDirectory files, String segment, Dice dice) {
+        ByteBuffer content = ByteBuffer.wrap(Disks.read(files, segment)).order(ByteOrder.LITTLE_ENDIAN);
+        Map<Integer, List<Integer>> offsets = new TreeMap<>(Map.of(-1, List.of(dice.below(SegmentHeader.LENGTH))));
+        int at = SegmentHeader.LENGTH;
+        while (at + RecordFormat.HEADER_LENGTH <= content.limit() && RecordFormat.hasValidHeader(content, at)) {
+            int length = (int) RecordFormat.claimedLength(content, at);
+            offsets.computeIfAbsent(RecordFormat.kind(content, at), kind -> new ArrayList<>())
+                    .add(at + dice.below(length));
+            at += length;
+        }
+        int offset = dice.among(dice.among(List.copyOf(offsets.values())));
+        run.log("flip byte " + offset + " of " + segment);
+        files.flip(segment, offset);
+    }
+
+    private void delete(SimulatedDirectory files, String name) {
+        run.log("delete " + name);
+        Disks.delete(files, name);
+    }
+
+    private RepairPlan repair(SimulatedDirectory files) {
+        try {
+            RepairPlan plan = SimulatedRepair.run(run.host.access(files), run.host.access(new SimulatedDirectory()));
+            run.log("repair: " + plan.damages().stream().map(damage -> damage.file() + " " + damage.reason()).toList()
+                    + ", " + plan.losses().keys() + " keys lost, rebuild: " + plan.rebuild());
+            run.reachIf(plan.rebuild() != null, Milestone.MANIFEST_REBUILT);
+            run.reachIf(plan.losses().keys() > 0, Milestone.REPAIR_LOST_KEYS);
+            return plan;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Returns the new state, in which each difference from the model must have been reported. */
+    private Value[] compare(Stave repaired, RepairPlan plan) {
+        Set<Integer> named = namedKeys(plan);
+        boolean unnamed = plan.damages().stream()
+                        .anyMatch(damage -> damage.cut() != null || (damage.records() == null && !damage.lost().isEmpty()))
+                || (plan.rebuild() != null && plan.rebuild().missingSegments() > 0)
+                || !repaired.recoveryReport().cuts().isEmpty(); // damage after the last sync marker
+        Value[] state = run.history.current().clone();
+        int changed = 0;
+        for (int key = 0; key < state.length; key++) {
+            long from = run.millis();
+            Entry entry;
+            try {
+                entry = repaired.getEntry(run.keys.key(key));
+            } catch (CorruptionException e) {
+                run.host.excuse(e);
+                continue;
+            }
+            Observation seen = new Observation("after a repair that does not report it");
+            seen.key(key, Found.of(entry));
+            Window before = Window.of(run.history.current(), from, run.millis());
+            if (seen.fits(before)) {
+                changed += entry == null && state[key] != null ? 1 : 0;
+                continue;
+            }
+            if (!unnamed && !named.contains(key) && (entry == null || plan.mayHaveHeldDrops().isEmpty())) {
+                seen.check(before);
+            }
+            assertTrue(entry == null || run.workload.wasWritten(key, entry.value()), "a value that was never written");
+            changed++;
+            state[key] = entry == null
+                    ? null
+                    : new Value(entry.value(), Value.expiry(entry.expiry()), entry.version(), entry.version());
+        }
+        assertTrue(plan.losses().keys() <= changed, "intact keys are reported as lost");
+        return state;
+    }
+
+    private Set<Integer> namedKeys(RepairPlan plan) {
+        Stream<byte[]> lost = plan.damages().stream()
+                .flatMap(damage -> damage.records() == null ? Stream.empty() : damage.records().stream())
+                .map(Damage.LostRecord::key);
+        List<KeyRecord> undecided = plan.rebuild() == null ? List.of() : plan.rebuild().undecided();
+        Stream<byte[]> doubtful = Stream.of(plan.unconfirmed(), plan.losses().blobs(), undecided)
+                .flatMap(List::stream)
+                .map(KeyRecord::key);
+        return Stream.concat(lost, doubtful).map(run.keys::indexOf).collect(Collectors.toSet());
+    }
+}

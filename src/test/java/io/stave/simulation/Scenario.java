@@ -1,0 +1,66 @@
+package io.stave.simulation;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Everything that determines a run. Its text is the seed, and after a colon the indexes of the steps, if some were
+ * removed.
+ */
+record Scenario(long seed, Configuration configuration, Set<Operation> operations, List<Step> steps, boolean whole) {
+
+    /** A step draws its arguments from its own seed, so it stays valid whichever others are removed. */
+    record Step(int index, Operation operation, long seed) {}
+
+    static Scenario of(long seed) {
+        Dice dice = new Dice(seed);
+        Configuration configuration = Configuration.draw(dice.split());
+        Set<Operation> operations = EnumSet.noneOf(Operation.class);
+        List<Operation> weighted = new ArrayList<>();
+        Dice choices = dice.split();
+        for (Operation operation : Operation.values()) {
+            if (choices.below(100) < operation.percentOfRuns) {
+                operations.add(operation);
+                weighted.addAll(Collections.nCopies(operation.weight * choices.of(1, 1, 1, 4), operation));
+            }
+        }
+        List<Operation> inspections = List.of(choices.among(Operation.INSPECTIONS), choices.among(Operation.INSPECTIONS));
+        List<Step> steps = new ArrayList<>();
+        Operation last = Operation.PUT;
+        for (int length = dice.of(30, 80, 200); steps.size() < length; ) {
+            boolean inspects = Operation.EVENTS.contains(last) && dice.oneIn(3);
+            last = dice.among(inspects ? inspections : weighted);
+            steps.add(new Step(steps.size(), last, dice.seed()));
+        }
+        return new Scenario(seed, configuration, operations, steps, true);
+    }
+
+    static Scenario parse(String text) {
+        String[] parts = text.split(":", 2);
+        Scenario whole = of(Long.parseLong(parts[0]));
+        return parts.length == 1
+                ? whole
+                : whole.with(Pattern.compile("\\d+")
+                        .matcher(parts[1])
+                        .results()
+                        .map(index -> whole.steps.get(Integer.parseInt(index.group())))
+                        .toList());
+    }
+
+    Scenario with(List<Step> some) {
+        return new Scenario(seed, configuration, operations, List.copyOf(some), false);
+    }
+
+    @Override
+    public String toString() {
+        return whole
+                ? Long.toString(seed)
+                : steps.stream().map(step -> "" + step.index).collect(Collectors.joining(",", seed + ":", ""));
+    }
+}

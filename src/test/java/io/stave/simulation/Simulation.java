@@ -1,0 +1,185 @@
+package io.stave.simulation;
+
+import io.stave.Stave;
+import io.stave.StaveException;
+import io.stave.engine.lock.Platform;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** One run: a store, the parties that use it, and the model that they are compared with. */
+final class Simulation {
+
+    /** Whether the log includes the store's own log, and each change of a file. */
+    private static final boolean VERBOSE = Boolean.getBoolean("stave.simulation.verbose");
+
+    final Configuration configuration;
+    final VirtualScheduler scheduler;
+    final Hardware hardware;
+    final KeyUniverse keys;
+    final History history;
+    final Reads reads;
+    final Workload workload;
+    final CommitVersions commits = new CommitVersions();
+    final Host host;
+    final Views views = new Views(this);
+    final Handles handles = new Handles(this);
+    final Uploads uploads = new Uploads(this);
+    final ReaderProcess reader = new ReaderProcess(this);
+    final Followers followers = new Followers(this);
+    final Backups backups = new Backups(this);
+    final Repairs repairs = new Repairs(this);
+    final Promises promises = new Promises(this);
+
+    private final Scenario scenario;
+    private final List<String> log = new ArrayList<>();
+    private final Set<Milestone> reached = EnumSet.noneOf(Milestone.class);
+    private int calls;
+
+    /**
+     * How a run has ended.
+     *
+     * @param log what it has done, for a person to read
+     * @param trace a hash of its file operations
+     */
+    record Result(
+            @Nullable Throwable failure, List<String> log, Set<Milestone> reached, long trace, int calls, long nanos) {}
+
+    private Simulation(Scenario scenario) {
+        this.scenario = scenario;
+        this.configuration = scenario.configuration();
+        this.scheduler =
+                new VirtualScheduler(configuration.switchRate(), configuration.stallRate(), configuration.processors());
+        this.hardware = new Hardware(this);
+        this.keys = new KeyUniverse(configuration.shape(), configuration.keys());
+        this.history = new History(keys.count());
+        this.reads = new Reads(keys);
+        this.workload = new Workload(this);
+        this.host = new Host(this);
+    }
+
+    static Result run(Scenario scenario) {
+        Simulation run = new Simulation(scenario);
+        Throwable failure;
+        try (LoggedBugs bugs = new LoggedBugs(run)) {
+            failure = run.scheduler.run(() -> run.execute(bugs));
+        }
+        Milestone.ofThreads(run.scheduler.threadNames()).forEach(run::reach);
+        return new Result(failure, run.log, run.reached, run.hardware.trace(), run.calls, run.scheduler.nanos());
+    }
+
+    private void execute(LoggedBugs bugs) {
+        try {
+            step(scenario.seed(), host::open, bugs);
+            for (Scenario.Step step : scenario.steps()) {
+                log.add("#" + step.index() + " " + step.operation());
+                step(step.seed(), dice -> step.operation().run(this, dice), bugs);
+            }
+            log.add("at the end");
+            step(~scenario.seed(), promises::atTheEnd, bugs);
+        } catch (RuntimeException | Error e) {
+            scheduler.fail(bugs.first() == null ? e : bugs.first());
+        } finally {
+            host.abandon();
+        }
+    }
+
+    private void step(long seed, Consumer<Dice> action, LoggedBugs bugs) {
+        Dice dice = new Dice(seed);
+        scheduler.beginStep(dice.seed());
+        tolerating(() -> action.accept(dice));
+        backups.collect();
+        host.restartIfNeeded(dice);
+        Throwable background = scheduler.failure() == null ? bugs.first() : scheduler.failure();
+        if (background != null) {
+            throw new AssertionError("in the background", background);
+        }
+    }
+
+    Stave store() {
+        return host.store();
+    }
+
+    /** Whether this run includes an operation. Other operations then use its feature or its fault too. */
+    boolean includes(Operation operation) {
+        return scenario.operations().contains(operation);
+    }
+
+    long millis() {
+        return scheduler.millis();
+    }
+
+    int anyKey(Dice dice) {
+        return dice.below(keys.count());
+    }
+
+    /** Records a call. */
+    void log(String call) {
+        calls++;
+        log.add("    " + call);
+    }
+
+    /** Records a detail, if the run is {@link #VERBOSE}. */
+    void trace(Supplier<String> detail) {
+        if (VERBOSE) {
+            log.add("      " + TimeUnit.NANOSECONDS.toMicros(scheduler.nanos()) + " us, "
+                    + Thread.currentThread().getName() + ": " + detail.get());
+        }
+    }
+
+    void reach(Milestone milestone) {
+        reached.add(milestone);
+    }
+
+    void reachIf(boolean condition, Milestone milestone) {
+        if (condition) {
+            reach(milestone);
+        }
+    }
+
+    /** Runs calls that an injected fault may fail. Returns whether they have succeeded. */
+    boolean tolerating(Runnable action) {
+        try {
+            action.run();
+            return true;
+        } catch (StaveException e) {
+            log.add("    " + e);
+            host.excuse(e);
+            return false;
+        }
+    }
+
+    /** Checks a read of the store while no write is running. */
+    void check(Function<Stave, Observation> read) {
+        long from = millis();
+        Observation seen = read.apply(store());
+        log(seen.toString());
+        seen.check(Window.of(history.current(), from, millis()));
+    }
+
+    void idle(Duration duration) {
+        log("wait " + duration.toMillis() + " ms");
+        scheduler.sleep(duration.toNanos());
+    }
+
+    /** Waits for a future, and throws its exception as it is. */
+    static <T> T join(CompletableFuture<T> future) {
+        try {
+            return Platform.join(future);
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof Error error) {
+                throw error;
+            }
+            throw (RuntimeException) e.getCause();
+        }
+    }
+}

@@ -1,0 +1,27 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+/** Runs fresh seeds for {@code stave.test.seconds}, or for a minute. {@code stave.test.seed} sets the first. */
+class StoreSimulationCampaign {
+
+    /** Enough to reach the rarest milestone many times. */
+    private static final long SECONDS_TO_REACH_EVERYTHING = 600;
+
+    @Test
+    void noSeedFails() {
+        long limit = Long.getLong("stave.test.seconds", 0);
+        long seconds = limit > 0 ? limit : 60;
+        long first = Long.getLong("stave.crash.seed", new Random().nextLong() >>> 16);
+        System.out.println("Simulating from seed " + first + " for " + seconds + " s");
+        Campaign campaign = new Campaign();
+        for (long seed = first; campaign.seconds() < seconds; seed++) {
+            campaign.run(seed);
+        }
+        System.out.println(campaign + "; not reached: " + campaign.missing());
+        assertTrue(seconds < SECONDS_TO_REACH_EVERYTHING || campaign.missing().isEmpty(), "some states were not reached");
+    }
+}

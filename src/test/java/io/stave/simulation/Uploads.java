@@ -1,0 +1,85 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.BlobUpload;
+import io.stave.PendingUpload;
+import java.nio.ByteBuffer;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** One resumable upload at a time, which goes on across restarts. */
+final class Uploads {
+
+    private final Simulation run;
+    private final SortedSet<Integer> acknowledged = new TreeSet<>();
+    private Effect.@Nullable Put put;
+    private long id;
+    private @Nullable BlobUpload open;
+
+    Uploads(Simulation run) {
+        this.run = run;
+    }
+
+    void use(Dice dice) {
+        if (put == null) {
+            begin(dice);
+        } else if (open == null) {
+            run.log("resume upload " + id);
+            open = run.store().resumeUpload(id);
+            assertArrayEquals(run.keys.key(put.first()), open.key());
+            assertTrue(open.chunks().containsAll(acknowledged), "an acknowledged chunk is lost");
+            run.reachIf(!acknowledged.isEmpty(), Milestone.UPLOAD_RESUMED);
+        }
+        byte[] bytes = put.bytes();
+        int length = open.chunkLength();
+        int chunks = (bytes.length + length - 1) / length;
+        for (int i = dice.below(chunks + 1); i > 0; i--) {
+            int chunk = dice.below(chunks);
+            run.log("write chunk " + chunk);
+            open.write(chunk, ByteBuffer.wrap(bytes, chunk * length, Math.min(length, bytes.length - chunk * length)));
+            acknowledged.add(chunk);
+        }
+        if (acknowledged.size() == chunks) {
+            Writes.make(run, dice, writes -> writes.commit(open, put));
+            forget();
+        } else if (dice.oneIn(2)) {
+            close();
+        }
+    }
+
+    private void begin(Dice dice) {
+        abortAll();
+        Effect.Put next = run.workload.put(dice);
+        open = run.store().beginUpload(run.keys.key(next.first()));
+        put = next;
+        id = open.id();
+        run.log("begin upload " + id + " for " + put);
+    }
+
+    /** Aborts all uploads, including those that a failed call or an earlier timeline has left. */
+    void abortAll() {
+        forget();
+        for (PendingUpload pending : run.store().uploads()) {
+            run.log("abort upload " + pending.id());
+            try (BlobUpload upload = run.store().resumeUpload(pending.id())) {
+                upload.abort();
+            }
+        }
+    }
+
+    void close() {
+        if (open != null) {
+            open.close();
+            open = null;
+        }
+    }
+
+    void forget() {
+        close();
+        put = null;
+        acknowledged.clear();
+    }
+}
