@@ -56,7 +56,13 @@ public final class WritePath {
         this.log = new ActiveLog(engine, options.segmentLength(), hints, sealer);
         this.periodicSync = new PeriodicSync(log, this::appendSyncMarker, changeSignal, engine);
         this.keydirUpdater = new KeydirUpdater(
-                storage.keydir, storage.reading.epoch(), storage.segments, storage.liveBlobs, storage.publication, listener, hints::supersede);
+                storage.keydir,
+                storage.reading.epoch(),
+                storage.segments,
+                storage.liveBlobs,
+                storage.publication,
+                listener,
+                hints::supersede);
         this.controller = new MergeController(
                 storage.segments,
                 engine.sizing(),

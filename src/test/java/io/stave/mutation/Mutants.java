@@ -41,6 +41,10 @@ final class Mutants {
         return read("engine.txt");
     }
 
+    static List<Mutant> simulation() {
+        return read("simulation.txt");
+    }
+
     static List<Mutant> read(String list) {
         List<Mutant> mutants = new ArrayList<>();
         List<String> entry = new ArrayList<>();

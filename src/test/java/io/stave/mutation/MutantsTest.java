@@ -10,13 +10,15 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the lists of mutants match the source. {@link MutationCheck} runs them. */
 class MutantsTest {
 
     List<Mutant> mutants() {
-        return Mutants.engine();
+        return Stream.concat(Mutants.engine().stream(), Mutants.simulation().stream())
+                .toList();
     }
 
     @Test
@@ -43,6 +45,6 @@ class MutantsTest {
     @Test
     void noMutantIsListedTwice() {
         Set<String> names = new HashSet<>();
-        mutants().forEach(mutant -> assertTrue(names.add(mutant.name()), mutant::name));
+        mutants().forEach(mutant -> assertTrue(names.add(mutant.name() + mutant.tests()), mutant::name));
     }
 }

@@ -60,6 +60,11 @@ class MutationCheck {
         return 600;
     }
 
+    /** Further system properties for the tests. */
+    List<String> properties() {
+        return List.of();
+    }
+
     /** Returns all candidate mutants. */
     List<Mutant> mutants() {
         return Mutants.engine();
@@ -111,6 +116,7 @@ class MutationCheck {
                 "-cp",
                 classes == null ? classPath : classes + File.pathSeparator + classPath,
                 MutantTestRunner.class.getName()));
+        command.addAll(1, properties());
         tests.forEach(test -> command.add(testsBySimpleName.get(test)));
         Path output = Files.createTempFile(scratch, "tests", ".txt");
         Process runner = new ProcessBuilder(command)

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 /** Checkpoints, which are uploaded by the identities of their files into one bucket that all forks share. */
 final class Backups {
 
-    private record Pending(CompletableFuture<CheckpointReport> report, SimulatedDirectory target, Value[] state, long version) {}
+    private record Pending(
+            CompletableFuture<CheckpointReport> report, SimulatedDirectory target, Value[] state, long version) {}
 
     private record Backup(CheckpointReport report, Value[] state) {}
 
@@ -54,7 +55,8 @@ final class Backups {
         boolean updates = previous != null && dice.oneIn(2);
         SimulatedDirectory target = updates ? previous : new SimulatedDirectory();
         previous = null;
-        CheckpointOptions options = CheckpointOptions.defaults().verify(dice.oneIn(2)).link(dice.oneIn(2));
+        CheckpointOptions options =
+                CheckpointOptions.defaults().verify(dice.oneIn(2)).link(dice.oneIn(2));
         boolean waits = !dice.oneIn(3);
         run.log((waits ? "checkpoint " : "checkpointAsync ") + options + (updates ? " into the last one" : ""));
         ProcessDirectory access = run.host.access(target);
@@ -126,7 +128,8 @@ final class Backups {
         String name = "the backup at " + backup.report.version();
         run.log("read " + name);
         Options options = Options.defaults().clock(Platform::now);
-        try (ReadOnlyStave copy = ReadOnlyEngine.open(run.host.access(download(backup)), options, run.host.settings())) {
+        try (ReadOnlyStave copy =
+                ReadOnlyEngine.open(run.host.access(download(backup)), options, run.host.settings())) {
             long from = run.millis();
             run.reads.all(name, copy).check(Window.of(backup.state, from, run.millis()));
         }

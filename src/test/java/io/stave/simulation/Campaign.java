@@ -9,6 +9,8 @@ import java.util.stream.Stream;
 /** Runs one seed after the other, and adds up what they have done. */
 final class Campaign {
 
+    private static final boolean SHRINKS = !"false".equals(System.getProperty("stave.simulation.shrink"));
+
     private final Set<Milestone> reached = EnumSet.noneOf(Milestone.class);
     private final Set<Operation> operations = EnumSet.noneOf(Operation.class);
     private final long started = System.nanoTime();
@@ -21,7 +23,8 @@ final class Campaign {
         Scenario scenario = Scenario.of(seed);
         Simulation.Result result = Simulation.run(scenario);
         if (result.failure() != null) {
-            throw new Failure(scenario, result).shrink().toError();
+            Failure failure = new Failure(scenario, result);
+            throw (SHRINKS ? failure.shrink() : failure).toError();
         }
         reached.addAll(result.reached());
         scenario.steps().forEach(step -> operations.add(step.operation()));

@@ -38,7 +38,8 @@ final class Costs {
         long second = run.hardware.readsOf(size);
         long allowed = first / 2 + 2L * READS_PER_SEEK * segments(run);
         if (counted && run.host.isUndisturbed() && effect.end() - effect.first() <= 8) {
-            assertTrue(second <= allowed, () -> "a size takes " + second + " reads again, after " + first + " at first");
+            assertTrue(
+                    second <= allowed, () -> "a size takes " + second + " reads again, after " + first + " at first");
         }
     }
 
@@ -52,7 +53,9 @@ final class Costs {
                 && stats.unfinishedDrops() == 0
                 && !run.host.options().mergePolicy().isAutomatic();
         long reads = run.hardware.readsOf(() -> run.host.close(dice));
-        assertTrue(!idle || reads <= READS_PER_CLOSE, () -> "a close takes " + reads + " reads, although nothing was written");
+        assertTrue(
+                !idle || reads <= READS_PER_CLOSE,
+                () -> "a close takes " + reads + " reads, although nothing was written");
         run.host.open(dice);
     }
 
@@ -62,7 +65,9 @@ final class Costs {
         scan(run, dice);
         run.idle(Duration.ofSeconds(1));
         int misses = scan(run, dice);
-        if (run.host.isUndisturbed() && index.fillMisses() < SCANS && index.memory().limit() > 1 << 20) {
+        boolean indexes = index.fillMisses() < SCANS && index.memory().limit() > 1 << 20;
+        // A scan reads the record of a key that expires.
+        if (indexes && run.host.isUndisturbed() && run.configuration.expiringPercent() == 0) {
             assertTrue(misses < SCANS / 4, () -> misses + " of " + SCANS + " scans still miss the range index");
         }
     }

@@ -2,6 +2,8 @@ package io.stave.simulation;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A run that has failed. */
@@ -18,37 +20,43 @@ record Failure(Scenario scenario, Simulation.Result result) {
 
     /** What failures with one cause have in common: the start of the message, without its numbers and details. */
     String kind() {
-        String words = result.failure().toString().replaceAll("(?s)(\\n|\\[|==>).*", "").replaceAll("\\w*\\d\\w*", "N");
+        String words = result.failure()
+                .toString()
+                .replaceAll("(?s)(\\n|\\[|==>).*", "")
+                .replaceAll("\\w*\\d\\w*", "N");
         return words.substring(0, Math.min(words.length(), 110));
     }
 
-    /** Removes ever shorter ranges of steps, as long as the run fails in the same way. */
+    /** Returns a short run that fails in the same way. */
     Failure shrink() {
-        Failure smallest = this;
+        Scenario smallest = shrink(scenario, candidate -> {
+            Failure other = of(candidate);
+            return other != null && other.kind().equals(kind());
+        });
+        return Objects.requireNonNullElse(of(smallest), this);
+    }
+
+    /** Removes ever shorter ranges of steps, as long as the rest fails. */
+    static Scenario shrink(Scenario scenario, Predicate<Scenario> fails) {
+        Scenario smallest = scenario;
         int runs = 0;
-        int before = Integer.MAX_VALUE;
-        while (smallest.size() < before) {
-            before = smallest.size();
+        for (int before = Integer.MAX_VALUE; smallest.steps().size() < before; ) {
+            before = smallest.steps().size();
             for (int length = Math.max(1, before / 2); length > 0; length /= 2) {
-                for (int end = smallest.size(); end > 0 && runs++ < MAX_RUNS; end -= length) {
-                    List<Scenario.Step> steps = new ArrayList<>(smallest.scenario.steps());
+                for (int end = smallest.steps().size(); end > 0 && runs++ < MAX_RUNS; end -= length) {
+                    List<Scenario.Step> steps = new ArrayList<>(smallest.steps());
                     steps.subList(Math.max(0, end - length), end).clear();
-                    Failure smaller = of(scenario.with(steps));
-                    smallest = smaller != null && smaller.kind().equals(kind()) ? smaller : smallest;
+                    smallest = fails.test(scenario.with(steps)) ? scenario.with(steps) : smallest;
                 }
             }
         }
         return smallest;
     }
 
-    private int size() {
-        return scenario.steps().size();
-    }
-
     AssertionError toError() {
         List<String> log = result.log();
         return new AssertionError(
-                result.failure() + "\nRepeat with: mvn test -Dtest=StoreSimulationTest#replay -Dstave.simulation="
+                result.failure() + "\nRepeat with: mvn verify -Dcampaign=StoreSimulationReplay -Dstave.simulation="
                         + scenario + "\n" + scenario.configuration() + "\n"
                         + String.join("\n", log.subList(Math.max(0, log.size() - MAX_LINES), log.size())),
                 result.failure());

@@ -13,9 +13,13 @@ import io.stave.simulation.KeyUniverse.Span;
 import io.stave.simulation.Observation.Found;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Consumers of the change feed. Each keeps a copy, which must equal the store at each version that it reaches. */
@@ -45,6 +49,25 @@ final class Followers {
         if (dice.oneIn(4)) {
             follower.pause();
         }
+    }
+
+    /** A feed of puts has each value that is present, and needs no retention. */
+    void readPuts() {
+        run.log("read the feed of puts");
+        run.promises.makeDurable();
+        Set<Integer> keys = new HashSet<>();
+        try (Changes.Cursor cursor = run.store().changes(new byte[0]).putsOnly().after(0)) {
+            for (Change change = cursor.next(Duration.ZERO); change != null; change = cursor.next(Duration.ZERO)) {
+                int key = run.keys.indexOf(change.key());
+                Value value = run.history.current()[key];
+                if (value != null && value.hasVersion(change.version()) && Arrays.equals(value.bytes, change.value())) {
+                    keys.add(key);
+                }
+            }
+        }
+        Window now = Window.of(run.history.current(), run.millis(), run.millis());
+        IntStream.range(0, run.keys.count())
+                .forEach(key -> assertTrue(keys.contains(key) || now.mayBeAbsent(key), "no put of key " + key));
     }
 
     /** The store is idle and has finished its drops, so each must reach its last write. */
@@ -127,7 +150,12 @@ final class Followers {
             }
             lastChange = version;
             run.log("it starts after v" + version);
-            return feed().after(version);
+            try {
+                return feed().after(version);
+            } catch (ChangesLostException e) {
+                assertTrue(version < feed().since(), "a version that the feed accepts is rejected");
+                throw e;
+            }
         }
 
         private void load(ReadView view, long at) {
@@ -168,7 +196,10 @@ final class Followers {
                 Found found = copy.get(key);
                 boolean expired = found != null && found.expiry() != Value.NO_EXPIRY && found.expiry() <= now;
                 // Nothing deletes an expired value from the copy, so it is back after the clock was set back.
-                if (expired || found == null || found.expiry() == Value.NO_EXPIRY || found.expiry() > run.history.latestMillis()) {
+                if (expired
+                        || found == null
+                        || found.expiry() == Value.NO_EXPIRY
+                        || found.expiry() > run.history.latestMillis()) {
                     seen.key(key, expired ? null : found);
                 }
             }

@@ -115,7 +115,9 @@ final class Handles {
                     .mapToInt(Effect::first)
                     .forEach(key -> assertTrue(
                             atStart[key] == before[key]
-                                    || (one.start.mayBeAbsent(key) && Window.of(before, 0, run.millis()).mayBeAbsent(key)),
+                                    || (one.start.mayBeAbsent(key)
+                                            && Window.of(before, 0, run.millis())
+                                                    .mayBeAbsent(key)),
                             () -> "a commit has overwritten a concurrent write of key " + key));
         }
     }
@@ -124,9 +126,8 @@ final class Handles {
     private boolean isContended(Open one) {
         Value[] atStart = one.start.states().get(0);
         return one.touched.stream()
-                        .anyMatch(key -> key < atStart.length
-                                && atStart[key] != null
-                                && atStart[key].expiry != Value.NO_EXPIRY)
+                        .anyMatch(key ->
+                                key < atStart.length && atStart[key] != null && atStart[key].expiry != Value.NO_EXPIRY)
                 || run.history.after(one.version).stream()
                         .flatMap(commit -> commit.effects().stream())
                         .anyMatch(effect -> !one.touched

@@ -1,6 +1,5 @@
 package io.stave.simulation;
 
-import io.stave.engine.io.Fault;
 import io.stave.engine.io.Fault.Call;
 import java.util.EnumSet;
 import java.util.Set;
@@ -9,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 /** The speed of the disks and the state of the page cache, which all simulated processes share. */
 final class Hardware {
 
-    private static final Set<Call> CHANGES = EnumSet.of(Call.CREATE, Call.WRITE, Call.FORCE, Call.TRUNCATE, Call.RENAME, Call.DELETE, Call.FORCE_NAMES);
+    private static final Set<Call> CHANGES =
+            EnumSet.of(Call.CREATE, Call.WRITE, Call.FORCE, Call.TRUNCATE, Call.RENAME, Call.DELETE, Call.FORCE_NAMES);
     private static final long CACHED_NANOS = 2_000;
     private static final long COLD_READ_NANOS = 100_000;
 

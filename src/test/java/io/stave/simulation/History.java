@@ -32,7 +32,9 @@ final class History {
         restart(new Value[keys]);
     }
 
-    /** Forgets all writes, after the directory was replaced or repaired. The open that follows must be {@link #opened}. */
+    /**
+     * Forgets all writes, after the directory was replaced or repaired. The open that follows must be {@link #opened}.
+     */
     void restart(Value[] state) {
         commits.clear();
         commits.put(0L, new Commit(0, 0, List.of(), state, true));

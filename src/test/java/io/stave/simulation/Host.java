@@ -172,13 +172,12 @@ final class Host implements StoreListener {
             run.reach(Milestone.FULL_DISK);
             excused = failing || !isSpaceAmple();
         } else if (e instanceof CorruptionException) {
-            // The blob of an expired value is deleted before its record.
-            excused = damaged || (run.history.latestMillis() > 0 && e.getMessage().contains("a blob of"));
+            excused = damaged || isBlobOfLapsedValue(e);
         } else if (e instanceof SnapshotOverflowException) {
             run.reach(Milestone.SNAPSHOT_OVERFLOW);
             excused = options.snapshotBytes() < 1 << 20;
         } else if (e instanceof StoreIOException) {
-            excused = failing || e.getMessage().contains("Refresh it and read again");
+            excused = failing || isBlobOfLapsedValue(e) || e.getMessage().contains("Refresh it and read again");
         } else {
             excused = failing && e instanceof StoreFailedException;
         }
@@ -186,6 +185,13 @@ final class Host implements StoreListener {
             throw new AssertionError("no fault explains " + e, e);
         }
         stopped |= e instanceof StoreFailedException;
+    }
+
+    /** The blob of an expired value is deleted before its record, which is back if the clock is set back. */
+    private boolean isBlobOfLapsedValue(StaveException e) {
+        return run.history.latestMillis() > 0
+                && run.configuration.expiringPercent() > 0
+                && e.getMessage().matches(".*\\.blob( is missing|: no such file).*");
     }
 
     /** Records a write that has thrown. */
@@ -264,7 +270,8 @@ final class Host implements StoreListener {
         assertEquals(List.of(), process.held(), "what a closed store still holds");
         // A failed fsync leaves pages that look clean, until the machine restarts.
         if ((powerFails && process.isDead()) || disk.failures() > 0) {
-            CrashState state = dice.of(CrashState.syncedOnly(), CrashState.random(dice.seed()), CrashState.random(dice.seed()));
+            CrashState state =
+                    dice.of(CrashState.syncedOnly(), CrashState.random(dice.seed()), CrashState.random(dice.seed()));
             run.log("the machine restarts, with the unsynced operations " + state);
             run.reader.close();
             disk = disk.afterCrash(state);

@@ -54,10 +54,11 @@ final class KeyUniverse {
                     case SPACES -> "abc".charAt(i % 3) + "\0" + number;
                     case COMPOSITE -> "c" + (10_000 + i / 4) + "\0" + i % 4;
                     case LONG_PREFIX -> "p".repeat(300) + number;
-                    case BINARY -> Integer.toString(i + 2, 2)
-                            .substring(1)
-                            .replace('0', '\0')
-                            .replace('1', '\u00ff');
+                    case BINARY ->
+                        Integer.toString(i + 2, 2)
+                                .substring(1)
+                                .replace('0', '\0')
+                                .replace('1', '\u00ff');
                 };
         return text.getBytes(StandardCharsets.ISO_8859_1);
     }

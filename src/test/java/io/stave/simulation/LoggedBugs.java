@@ -3,7 +3,6 @@ package io.stave.simulation;
 import io.stave.StaveException;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.lock.ControlledThread;
-import io.stave.engine.lock.Platform;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.logging.Handler;

@@ -39,6 +39,7 @@ enum Operation {
     READ_SNAPSHOT(90, 6, (run, dice) -> run.views.readSnapshot(dice)),
     READER(50, 8, (run, dice) -> run.reader.use(dice)),
     FOLLOW(40, 8, (run, dice) -> run.followers.use(dice)),
+    READ_PUTS(10, 2, (run, dice) -> run.followers.readPuts()),
     READ_ONLY_REPORTS(30, 1, (run, dice) -> run.promises.readOnlyReports(dice)),
     COMMANDS(2, 1, (run, dice) -> Inspectors.check(run)),
 

@@ -108,13 +108,18 @@ final class Promises {
         long delayed = dropsWait ? 5 * longestSegment(after) + after.space().liveBytes() / 4 : 0;
         assertTrue(dropsWait || after.unfinishedDrops() == 0, "a merge has left a drop unfinished");
         long garbage = after.space().deadBytes();
-        assertTrue(garbage <= delayed + overhead, () -> "a merge has left " + garbage + " dead bytes: " + after.segments());
+        assertTrue(
+                garbage <= delayed + overhead,
+                () -> "a merge has left " + garbage + " dead bytes: " + after.segments());
         boolean predictable = !dropsWait
                 && !run.host.options().mergePolicy().isAutomatic()
                 && run.configuration.content() != Configuration.Content.COMPRESSIBLE;
         if (predictable) {
             run.reachIf(before.unfinishedDrops() > 0, Milestone.FORECAST_WITH_DROP);
-            long freed = before.space().liveBytes() + before.space().deadBytes() - after.space().liveBytes() - garbage;
+            long freed = before.space().liveBytes()
+                    + before.space().deadBytes()
+                    - after.space().liveBytes()
+                    - garbage;
             long tolerance = overhead + before.space().tombstoneBytes();
             assertEquals(freed, plan.reclaimableBytes(), tolerance, "the forecast of the merge");
         }
@@ -226,7 +231,8 @@ final class Promises {
         long kept = stats.space().diskBytes() - stats.space().deadBytes();
         long allowed = (long) (kept * policy.deadRatio() / (1 - policy.deadRatio())) + longestSegment(stats);
         if (policy.isAutomatic() && run.configuration.expiringPercent() == 0) {
-            assertTrue(stats.space().deadBytes() <= allowed, () -> "garbage stays: " + stats.space() + stats.segments());
+            assertTrue(
+                    stats.space().deadBytes() <= allowed, () -> "garbage stays: " + stats.space() + stats.segments());
         }
         if (run.configuration.expiringPercent() == 0) {
             checkFiles(stats);
@@ -241,9 +247,12 @@ final class Promises {
         SimulatedDirectory files = run.host.copy();
         assertEquals(stats.blobs().count(), Disks.list(files, ".blob").size(), "blob files");
         assertEquals(List.of(), Disks.list(files, ".tmp"));
-        List<String> listed = stats.segments().stream().map(SegmentStats::fileName).toList();
+        List<String> listed =
+                stats.segments().stream().map(SegmentStats::fileName).toList();
         List<String> segments = Disks.list(files, ".seg");
-        assertTrue(segments.containsAll(listed) && segments.size() <= listed.size() + 1, () -> segments + " for " + listed);
+        assertTrue(
+                segments.containsAll(listed) && segments.size() <= listed.size() + 1,
+                () -> segments + " for " + listed);
         if (stats.keys() >= run.host.settings().imageKeys()) {
             assertFalse(Disks.list(files, ".table").isEmpty(), "no keydir image is saved");
         }
@@ -267,6 +276,8 @@ final class Promises {
             });
             seen.count(0, run.keys.count(), stats.keys());
             seen.count(0, run.keys.count(), live[0]);
+            assertEquals(stats.segments().size(), copy.recoveryReport().segments());
+            assertEquals(copy.stats().keys(), copy.peekStats().keys());
             seen.check(Window.of(run.history.current(), from, run.millis()));
             if (run.configuration.expiringPercent() == 0) {
                 assertEquals(live[1], stats.space().liveBytes(), "live bytes");

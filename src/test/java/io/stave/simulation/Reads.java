@@ -34,6 +34,7 @@ final class Reads {
         Observation seen = new Observation(name);
         switch (dice.below(12)) {
             case 0, 1, 2, 3, 4 -> point(view, key, dice, seen);
+            case 8 -> page(view, key, dice, seen);
             case 5 -> several(view, keys.around(key, dice), seen);
             case 6, 7 -> count(view, dice.of(keys.all(), keys.spaceOf(key), keys.around(key, dice)), seen);
             default -> {
@@ -127,8 +128,13 @@ final class Reads {
         }
         try (reader) {
             ByteBuffer value = ByteBuffer.allocate((int) reader.size());
-            while (value.hasRemaining()) {
-                assertTrue(reader.read(value) > 0, "a value ends early");
+            int middle = value.capacity() / 2;
+            for (ByteBuffer half : List.of(
+                    value.duplicate().position(middle), value.duplicate().limit(middle))) {
+                reader.position(half.position());
+                while (half.hasRemaining()) {
+                    assertTrue(reader.read(half) > 0, "a value ends early");
+                }
             }
             return new Found(value.array(), reader.version(), Value.expiry(reader.expiry()));
         }
@@ -144,6 +150,25 @@ final class Reads {
         List<byte[]> values = view.getAll(wanted);
         for (int i = 0; i < wanted.size(); i++) {
             seen.key(span.first() + i, Found.of(values.get(i)));
+        }
+    }
+
+    private void page(ReadView view, int key, Dice dice, Observation seen) {
+        boolean inclusive = dice.oneIn(2);
+        int limit = dice.upTo(20);
+        seen.calledBy("the first " + limit + (inclusive ? " from " : " after ") + key);
+        Range all = view.range(null, null);
+        List<Entry> page = (inclusive ? all.startAt(keys.key(key)) : all.after(keys.key(key))).first(limit);
+        int expected = inclusive ? key : key + 1;
+        for (Entry entry : page) {
+            int found = keys.indexOf(entry.key());
+            assertTrue(found >= expected, "a page is out of order");
+            IntStream.range(expected, found).forEach(absent -> seen.key(absent, null));
+            seen.key(found, Found.of(entry));
+            expected = found + 1;
+        }
+        if (page.size() < limit) {
+            IntStream.range(expected, keys.count()).forEach(absent -> seen.key(absent, null));
         }
     }
 

@@ -52,7 +52,9 @@ final class Repairs {
         run.host.close(dice);
         SimulatedDirectory disk = run.host.disk();
         run.reader.close();
-        List<String> present = CACHES.stream().filter(kind -> !Disks.list(disk, kind).isEmpty()).toList();
+        List<String> present = CACHES.stream()
+                .filter(kind -> !Disks.list(disk, kind).isEmpty())
+                .toList();
         for (int i = present.isEmpty() ? 0 : dice.upTo(3); i > 0; i--) {
             String kind = dice.among(present);
             List<String> names = Disks.list(disk, kind);
@@ -94,7 +96,9 @@ final class Repairs {
                 run.host.recordWasDamaged();
                 disk.flip(name, damagedAt);
                 try {
-                    run.reachIf(!run.tolerating(() -> run.check(store -> run.reads.get(store, key))), Milestone.DAMAGE_DETECTED);
+                    run.reachIf(
+                            !run.tolerating(() -> run.check(store -> run.reads.get(store, key))),
+                            Milestone.DAMAGE_DETECTED);
                     overwrite(key, dice);
                 } finally {
                     disk.flip(name, damagedAt);
@@ -208,8 +212,14 @@ final class Repairs {
     private RepairPlan repair(SimulatedDirectory files) {
         try {
             RepairPlan plan = SimulatedRepair.run(run.host.access(files), run.host.access(new SimulatedDirectory()));
-            run.log("repair: " + plan.damages().stream().map(damage -> damage.file() + " " + damage.reason()).toList()
-                    + ", " + plan.losses().keys() + " keys lost, rebuild: " + plan.rebuild());
+            run.log("repair: "
+                    + plan.damages().stream()
+                            .map(damage -> damage.file() + " " + damage.reason())
+                            .toList() + ", " + plan.losses().keys() + " keys lost"
+                    + (plan.rebuild() == null
+                            ? ""
+                            : ", rebuilt: " + plan.rebuild().leftovers()
+                                    + plan.rebuild().warnings()));
             run.reachIf(plan.rebuild() != null, Milestone.MANIFEST_REBUILT);
             run.reachIf(plan.losses().keys() > 0, Milestone.REPAIR_LOST_KEYS);
             return plan;
@@ -222,7 +232,8 @@ final class Repairs {
     private Value[] compare(Stave repaired, RepairPlan plan) {
         Set<Integer> named = namedKeys(plan);
         boolean unnamed = plan.damages().stream()
-                        .anyMatch(damage -> damage.cut() != null || (damage.records() == null && !damage.lost().isEmpty()))
+                        .anyMatch(damage -> damage.cut() != null
+                                || (damage.records() == null && !damage.lost().isEmpty()))
                 || (plan.rebuild() != null && plan.rebuild().missingSegments() > 0)
                 || !repaired.recoveryReport().cuts().isEmpty(); // damage after the last sync marker
         Value[] state = run.history.current().clone();
@@ -243,7 +254,9 @@ final class Repairs {
                 changed += entry == null && state[key] != null ? 1 : 0;
                 continue;
             }
-            if (!unnamed && !named.contains(key) && (entry == null || plan.mayHaveHeldDrops().isEmpty())) {
+            if (!unnamed
+                    && !named.contains(key)
+                    && (entry == null || plan.mayHaveHeldDrops().isEmpty())) {
                 seen.check(before);
             }
             assertTrue(entry == null || run.workload.wasWritten(key, entry.value()), "a value that was never written");
@@ -260,7 +273,8 @@ final class Repairs {
         Stream<byte[]> lost = plan.damages().stream()
                 .flatMap(damage -> damage.records() == null ? Stream.empty() : damage.records().stream())
                 .map(Damage.LostRecord::key);
-        List<KeyRecord> undecided = plan.rebuild() == null ? List.of() : plan.rebuild().undecided();
+        List<KeyRecord> undecided =
+                plan.rebuild() == null ? List.of() : plan.rebuild().undecided();
         Stream<byte[]> doubtful = Stream.of(plan.unconfirmed(), plan.losses().blobs(), undecided)
                 .flatMap(List::stream)
                 .map(KeyRecord::key);

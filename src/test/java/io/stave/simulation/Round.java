@@ -11,8 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The concurrent calls of one step. Once all have returned, their versions give the order of the writes, in which
- * each must have read the state just before it.
+ * The concurrent calls of one step. Once all have returned, their versions give the order of the writes, in which each
+ * must have read the state just before it.
  */
 final class Round {
 
@@ -70,6 +70,7 @@ final class Round {
             run.tolerating(() -> {
                 switch (dice.below(8)) {
                     case 0 -> observeSnapshot(key, dice);
+                    case 2 -> assertTrue(run.store().peekStats().lastVersion() >= history.lastVersion());
                     case 1 -> run.reader.refresh(key, dice, checks::add);
                     default -> observeStore(key, dice);
                 }

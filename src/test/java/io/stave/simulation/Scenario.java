@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /**
  * Everything that determines a run. Its text is the seed, and after a colon the indexes of the steps, if some were
@@ -30,7 +29,8 @@ record Scenario(long seed, Configuration configuration, Set<Operation> operation
                 weighted.addAll(Collections.nCopies(operation.weight * choices.of(1, 1, 1, 4), operation));
             }
         }
-        List<Operation> inspections = List.of(choices.among(Operation.INSPECTIONS), choices.among(Operation.INSPECTIONS));
+        List<Operation> inspections =
+                List.of(choices.among(Operation.INSPECTIONS), choices.among(Operation.INSPECTIONS));
         List<Step> steps = new ArrayList<>();
         Operation last = Operation.PUT;
         for (int length = dice.of(30, 80, 200); steps.size() < length; ) {

@@ -2,7 +2,9 @@ package io.stave.simulation;
 
 import io.stave.Stave;
 import io.stave.StaveException;
+import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.lock.Platform;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -68,6 +70,7 @@ final class Simulation {
     }
 
     static Result run(Scenario scenario) {
+        Dictionary.requireLibrary("The simulation", Path.of("")); // or the first run would take more locks
         Simulation run = new Simulation(scenario);
         Throwable failure;
         try (LoggedBugs bugs = new LoggedBugs(run)) {

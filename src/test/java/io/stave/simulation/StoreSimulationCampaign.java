@@ -22,6 +22,7 @@ class StoreSimulationCampaign {
             campaign.run(seed);
         }
         System.out.println(campaign + "; not reached: " + campaign.missing());
-        assertTrue(seconds < SECONDS_TO_REACH_EVERYTHING || campaign.missing().isEmpty(), "some states were not reached");
+        assertTrue(
+                seconds < SECONDS_TO_REACH_EVERYTHING || campaign.missing().isEmpty(), "some states were not reached");
     }
 }

@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out which writes a crash has left, from a read-only copy of the files. They must be all up to some version,
- * and then some of those whose calls have failed, in any order.
+ * Finds out which writes a crash has left, from a read-only copy of the files. They must be all up to some version, and
+ * then some of those whose calls have failed, in any order.
  */
 final class Survivors {
 
@@ -36,7 +36,9 @@ final class Survivors {
     /** Makes the history end with what has survived. */
     void enter() {
         boolean certain = history.durable() >= history.lastVersion() && inDoubt.isEmpty();
-        if (certain && (!history.isRestarted() || Disks.list(files, ManifestFile.NAME).isEmpty())) {
+        if (certain
+                && (!history.isRestarted()
+                        || Disks.list(files, ManifestFile.NAME).isEmpty())) {
             if (history.isRestarted()) {
                 history.opened(0);
             }

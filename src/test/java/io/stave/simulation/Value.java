@@ -41,7 +41,8 @@ final class Value {
     }
 
     static String describe(byte @Nullable [] bytes, long version, long expiry) {
-        return (bytes == null ? "present" : bytes.length + " bytes") + (version == 0 ? "" : " v" + version)
+        return (bytes == null ? "present" : bytes.length + " bytes")
+                + (version == 0 ? "" : " v" + version)
                 + (expiry == NO_EXPIRY ? "" : " until " + (expiry - VirtualScheduler.START.toEpochMilli()) + " ms");
     }
 

@@ -72,8 +72,8 @@ final class Views {
             cursors.add(new Cursor(scan, held, run.history.lastVersion(), millis));
         }
         Cursor cursor = dice.among(cursors);
-        Observation seen = new Observation(
-                "continue the " + cursor.scan + (cursor.snapshot == null ? "" : " of a snapshot"));
+        Observation seen =
+                new Observation("continue the " + cursor.scan + (cursor.snapshot == null ? "" : " of a snapshot"));
         run.log(seen.toString());
         boolean more = false;
         try {

@@ -49,6 +49,7 @@ final class VirtualScheduler {
     private final Deque<Actor> unused = new ArrayDeque<>();
     private final List<Actor> ready = new ArrayList<>();
     private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+    private final List<Object> retained = new ArrayList<>();
     private final Set<String> threadNames = new HashSet<>();
 
     private SplittableRandom order = new SplittableRandom(0);
@@ -351,6 +352,11 @@ final class VirtualScheduler {
         @Override
         protected void spawn(Runnable task) {
             VirtualScheduler.this.spawn(task);
+        }
+
+        @Override
+        protected void retain(Object referent) {
+            retained.add(referent);
         }
 
         @Override

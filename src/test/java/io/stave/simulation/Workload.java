@@ -78,9 +78,8 @@ final class Workload {
         return switch (configuration.content()) {
             case RANDOM -> Keys.value(number, length);
             case COMPRESSIBLE -> Keys.text(number, length);
-            case SIMILAR -> ByteBuffer.allocate(typical)
-                    .putInt(typical / 8, number)
-                    .array();
+            case SIMILAR ->
+                ByteBuffer.allocate(typical).putInt(typical / 8, number).array();
         };
     }
 

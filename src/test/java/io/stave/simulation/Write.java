@@ -83,7 +83,8 @@ final class Write {
     }
 
     boolean readsFit(Value[] before, long fromMillis, long toMillis) {
-        return reads.stream().allMatch(read -> read.seen.fits(Window.of(withOwn(before, read.own), fromMillis, toMillis)));
+        return reads.stream()
+                .allMatch(read -> read.seen.fits(Window.of(withOwn(before, read.own), fromMillis, toMillis)));
     }
 
     Value[] withOwn(Value[] before, int own) {

@@ -120,8 +120,7 @@ final class Writes {
         boolean deletes = dice.oneIn(4);
         int maxLength = Math.min(2 * run.keys.count(), 1 + 100_000 / run.configuration.valueLength());
         for (int i = dice.upTo(8); i > 0; i--) {
-            List<Effect> effects = Stream.<Effect>generate(
-                            () -> deletes ? workload.delete(dice) : workload.put(dice))
+            List<Effect> effects = Stream.<Effect>generate(() -> deletes ? workload.delete(dice) : workload.put(dice))
                     .limit(dice.upTo(maxLength))
                     .toList();
             if (apply(effects).failure != null) {
@@ -212,7 +211,8 @@ final class Writes {
             case "range", "prefix" -> span.of(store);
             default -> InvocationHandler.invokeDefault(proxy, method, arguments);
         };
-        Stave recorded = (Stave) Proxy.newProxyInstance(Stave.class.getClassLoader(), new Class<?>[] {Stave.class}, recording);
+        Stave recorded =
+                (Stave) Proxy.newProxyInstance(Stave.class.getClassLoader(), new Class<?>[] {Stave.class}, recording);
         Observation deleted = new Observation("deleteRange " + span);
         Value[] before = run.history.current();
         long from = run.millis();
@@ -267,7 +267,8 @@ final class Writes {
 
     private Write someEffects(String call) {
         return write(
-                call, Stream.generate(() -> workload.any(dice)).limit(dice.upTo(8)).toArray(Effect[]::new));
+                call,
+                Stream.generate(() -> workload.any(dice)).limit(dice.upTo(8)).toArray(Effect[]::new));
     }
 
     private Map<Integer, Long> someConditions() {
@@ -324,7 +325,8 @@ final class Writes {
         int key = workload.key(dice);
         byte[] any = workload.bytes(dice);
         // The commit of a blob bypasses CommitVersions.
-        byte[] bytes = Arrays.copyOf(any, Math.min(any.length, run.host.options().blobThreshold()));
+        byte[] bytes =
+                Arrays.copyOf(any, Math.min(any.length, run.host.options().blobThreshold()));
         Effect.Put put = workload.put(key, bytes, workload.expiry(dice));
         boolean deletes = dice.oneIn(5);
         Write write = write("update");
@@ -399,7 +401,15 @@ final class Writes {
 
     void commit(BlobUpload upload, Effect.Put put) {
         Write write = write("commit upload " + upload.id(), put);
-        round.call(write, () -> write.wrote(upload.commit(put.with(options(write)))));
+        long expected = expectedVersion(put.first());
+        WriteOptions options = put.with(options(write));
+        round.call(write, () -> {
+            if (dice.oneIn(4)) {
+                conditioned(write, expected, upload.commitIf(expected, options));
+            } else {
+                write.wrote(upload.commit(options));
+            }
+        });
     }
 
     Write commit(TransactionHandle handle, Write buffered) {
@@ -433,15 +443,18 @@ final class Writes {
         CompletableFuture<?> future;
         try {
             future = switch (choice) {
-                case 0 -> store.putAsync(key(put), put.bytes(), put.with(options))
-                        .thenAccept(write::wrote);
+                case 0 ->
+                    store.putAsync(key(put), put.bytes(), put.with(options)).thenAccept(write::wrote);
                 case 1 -> store.deleteAsync(key(put), options).thenAccept(version -> deleted(write, version));
-                case 2 -> (expected == Stave.NO_VERSION
-                                ? store.putIfAbsentAsync(key(put), put.bytes(), put.with(options))
-                                : store.compareAndSetAsync(key(put), expected, put.bytes(), put.with(options)))
-                        .thenAccept(version -> conditioned(write, expected, version));
-                default -> store.applyAsync(batchOf(write, conditions), options)
-                        .thenAccept(result -> applied(write, conditions, result));};
+                case 2 ->
+                    (expected == Stave.NO_VERSION
+                                    ? store.putIfAbsentAsync(key(put), put.bytes(), put.with(options))
+                                    : store.compareAndSetAsync(key(put), expected, put.bytes(), put.with(options)))
+                            .thenAccept(version -> conditioned(write, expected, version));
+                default ->
+                    store.applyAsync(batchOf(write, conditions), options)
+                            .thenAccept(result -> applied(write, conditions, result));
+            };
         } catch (StaveException e) {
             future = CompletableFuture.failedFuture(e);
         }

@@ -59,7 +59,9 @@ final class ChangeCursor implements Changes.Cursor {
     /** Whether a record in this window was skipped in favor of one in a later window. */
     private boolean skippedAhead;
 
-    /** Whether that later record, or one before the baseline, may not be durable yet, so that the head would lack it. */
+    /**
+     * Whether that later record, or one before the baseline, may not be durable yet, so that the head would lack it.
+     */
     private boolean needsSync;
 
     /** Whether this window may lack such a record, because the store has stopped and cannot sync it. */

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
@@ -54,6 +55,7 @@ public final class Scheduler {
     }
 
     private final ThreadFactory factory;
+    private final Executor pooled = this::executeInPool;
 
     /** In the order of their registration, which makes the order of their runs reproducible. */
     private final Collection<Client> clients = new ConcurrentLinkedQueue<>();
@@ -139,11 +141,15 @@ public final class Scheduler {
 
     void execute(Runnable task) {
         assert !isInline();
+        Platform.execute(pooled, task);
+    }
+
+    private void executeInPool(Runnable task) {
         Pool current = pool;
         try {
-            Platform.execute((current == null ? pool() : current).executor, task);
+            (current == null ? pool() : current).executor.execute(task);
         } catch (RejectedExecutionException e) {
-            execute(task); // the last client has just shut that pool down
+            executeInPool(task); // the last client has just shut that pool down
         }
     }
 

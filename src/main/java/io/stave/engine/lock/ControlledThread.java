@@ -30,6 +30,9 @@ public abstract class ControlledThread extends Thread {
 
     protected abstract void spawn(Runnable task);
 
+    /** Keeps an object from being collected. */
+    protected abstract void retain(Object referent);
+
     protected abstract int processors();
 
     protected abstract long randomLong();

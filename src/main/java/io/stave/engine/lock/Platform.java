@@ -1,5 +1,6 @@
 package io.stave.engine.lock;
 
+import java.lang.ref.WeakReference;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -85,6 +86,14 @@ public final class Platform {
         } else {
             pool.execute(task);
         }
+    }
+
+    /** For a cache whose content affects the work of later calls, which would then depend on the garbage collector. */
+    public static <T> WeakReference<T> weakReference(T referent) {
+        if (Thread.currentThread() instanceof ControlledThread controlled) {
+            controlled.retain(referent);
+        }
+        return new WeakReference<>(referent);
     }
 
     public static int processors() {

@@ -179,7 +179,8 @@ final class RebuildInspection {
                     .walk(record -> sequences.add(record.sequence()));
         } else {
             List<Damage.LostRecord> hinted = missing(segment).records();
-            Objects.requireNonNullElse(hinted, List.<Damage.LostRecord>of()).forEach(record -> sequences.add(record.version()));
+            Objects.requireNonNullElse(hinted, List.<Damage.LostRecord>of())
+                    .forEach(record -> sequences.add(record.version()));
         }
         return sequences.size() > 0 && sequences.max() <= ManifestEditor.lastKnownSequence(merged);
     }

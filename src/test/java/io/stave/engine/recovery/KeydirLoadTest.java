@@ -39,7 +39,6 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.SimulatedProcess;
-import io.stave.engine.recovery.SegmentLoader;
 import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.support.Background;

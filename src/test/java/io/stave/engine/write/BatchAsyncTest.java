@@ -206,8 +206,8 @@ class BatchAsyncTest {
         CompletableFuture<Long> held = hold();
         Background<BatchResult> large =
                 Background.run(() -> get(store.applyAsync(of(2 * LIMIT)))).awaitWaiting();
-        Background<Long> small = Background.run(() -> get(store.putAsync(KEY, VALUE)))
-                .awaitWaitingIn(AsyncWriteLimiter.class);
+        Background<Long> small =
+                Background.run(() -> get(store.putAsync(KEY, VALUE))).awaitWaitingIn(AsyncWriteLimiter.class);
         assertFalse(small.done());
         CompletableFuture<Long> refusing = store.putAsync(key(1), VALUE, REFUSE);
         directory.open(gate);

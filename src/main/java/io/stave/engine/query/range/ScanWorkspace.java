@@ -4,6 +4,7 @@ import io.stave.engine.format.hint.HintSorter;
 import io.stave.engine.format.hint.SortedHint;
 import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.ReadableFile;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.read.ColdFileReader;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
@@ -57,7 +58,7 @@ final class ScanWorkspace {
     }
 
     private final Pool pool;
-    private final WeakReference<ScanWorkspace> self = new WeakReference<>(this);
+    private final WeakReference<ScanWorkspace> self = Platform.weakReference(this);
     private final SegmentWalk walk = new SegmentWalk();
     private final List<HintRun> hintRuns = new ArrayList<>();
     private final List<RecordRun> recordRuns = new ArrayList<>();

@@ -1,0 +1,70 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A sample of the simulation. {@link StoreSimulationCampaign} runs any number of seeds. */
+class StoreSimulationTest {
+
+    private static final long FIRST_SEED = 1_000 * Long.getLong("stave.crash.seed", 1);
+    private static final int RUNS = System.getProperty("proof") == null ? 40 : 400;
+
+    /** Each of these is reached by at least a third of the runs. */
+    private static final Set<Milestone> COMMON = EnumSet.of(
+            Milestone.BACKGROUND_MERGE,
+            Milestone.BACKGROUND_PURGE,
+            Milestone.BACKGROUND_DELETION,
+            Milestone.PERIODIC_FSYNC,
+            Milestone.TOMBSTONE_KEPT,
+            Milestone.TOMBSTONE_DROPPED,
+            Milestone.READER_ADVANCED);
+
+    @Test
+    @Tag("proof")
+    void storeKeepsItsPromises() {
+        Campaign campaign = new Campaign();
+        LongStream.range(FIRST_SEED, FIRST_SEED + RUNS).forEach(campaign::run);
+        assertEquals(
+                List.of(), campaign.missing().stream().filter(COMMON::contains).toList());
+    }
+
+    @Test
+    void sameSeedGivesTheSameCallsAndFileOperationsAtTheSameTimes() {
+        Set<Long> traces = new HashSet<>();
+        for (long seed = FIRST_SEED; seed < FIRST_SEED + 4; seed++) {
+            Simulation.Result first = Simulation.run(Scenario.of(seed));
+            Simulation.Result second = Simulation.run(Scenario.of(seed));
+            assertIterableEquals(first.log(), second.log());
+            assertEquals(first.trace(), second.trace());
+            assertTrue(traces.add(first.trace()));
+        }
+    }
+
+    @Test
+    void textOfAScenarioNamesItsSteps() {
+        Scenario whole = Scenario.of(7);
+        Scenario part = whole.with(List.of(whole.steps().get(2), whole.steps().get(11)));
+        assertEquals("7:2,11", part.toString());
+        assertEquals(part, Scenario.parse("7:2,11"));
+        assertEquals(whole, Scenario.parse("7"));
+    }
+
+    @Test
+    void failureShrinksToTheStepsThatItNeeds() {
+        Scenario whole = Scenario.of(7);
+        List<Scenario.Step> needed = List.of(whole.steps().get(2), whole.steps().get(11));
+        assertEquals(
+                needed,
+                Failure.shrink(whole, scenario -> scenario.steps().containsAll(needed))
+                        .steps());
+    }
+}
