@@ -9,6 +9,7 @@ import io.stave.CheckpointReport;
 import io.stave.Options;
 import io.stave.ReadOnlyStave;
 import io.stave.StoreClosedException;
+import io.stave.StoreIOException;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.backup.SimulatedRestore;
@@ -55,6 +56,10 @@ final class Backups {
         boolean updates = previous != null && dice.oneIn(2);
         SimulatedDirectory target = updates ? previous : new SimulatedDirectory();
         previous = null;
+        if (updates && dice.oneIn(4)) {
+            crashWhileUpdating(target, dice);
+            return;
+        }
         CheckpointOptions options =
                 CheckpointOptions.defaults().verify(dice.oneIn(2)).link(dice.oneIn(2));
         boolean waits = !dice.oneIn(3);
@@ -64,6 +69,37 @@ final class Backups {
                 ? CompletableFuture.completedFuture(StoreInternals.checkpoint(run.store(), access, options))
                 : StoreInternals.checkpointAsync(run.store(), access, options);
         pending.add(new Pending(report, target, run.history.current(), run.history.lastVersion()));
+    }
+
+    /** A failure of the destination leaves the old checkpoint or the new one, and does not affect the store. */
+    private void crashWhileUpdating(SimulatedDirectory target, Dice dice) {
+        Value[] old = backups.get(backups.size() - 1).state;
+        ProcessDirectory access = run.host.access(target);
+        int calls = dice.upTo(200);
+        run.log("update the last checkpoint, whose disk fails after " + calls + " calls");
+        access.dieAfter(calls);
+        try {
+            StoreInternals.checkpoint(
+                    run.store(), access, CheckpointOptions.defaults().link(dice.oneIn(2)));
+        } catch (StoreIOException e) {
+            if (!access.isDead()) {
+                throw e;
+            }
+        }
+        assertEquals(List.of(), access.held());
+        long from = run.millis();
+        Observation seen = read("an interrupted checkpoint", target.afterCrash(CrashState.random(dice.seed())));
+        if (!seen.fits(Window.of(old, from, run.millis()))) {
+            seen.check(Window.of(run.history.current(), from, run.millis()));
+        }
+    }
+
+    private Observation read(String name, SimulatedDirectory files) {
+        run.log("read " + name);
+        Options options = Options.defaults().clock(Platform::now);
+        try (ReadOnlyStave copy = ReadOnlyEngine.open(run.host.access(files), options, run.host.settings())) {
+            return run.reads.all(name, copy);
+        }
     }
 
     /** Uploads the checkpoints that have finished. */
@@ -125,14 +161,9 @@ final class Backups {
             return;
         }
         Backup backup = dice.among(backups);
-        String name = "the backup at " + backup.report.version();
-        run.log("read " + name);
-        Options options = Options.defaults().clock(Platform::now);
-        try (ReadOnlyStave copy =
-                ReadOnlyEngine.open(run.host.access(download(backup)), options, run.host.settings())) {
-            long from = run.millis();
-            run.reads.all(name, copy).check(Window.of(backup.state, from, run.millis()));
-        }
+        long from = run.millis();
+        read("the backup at " + backup.report.version(), download(backup))
+                .check(Window.of(backup.state, from, run.millis()));
     }
 
     /** Continues on a store that is made from a backup. */

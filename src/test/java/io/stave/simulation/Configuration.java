@@ -17,6 +17,7 @@ import java.time.Duration;
  *
  * @param expiringPercent the share of puts with an expiry
  * @param volumeBytes the capacity of the disk
+ * @param windows whether files that are in use cannot be replaced or truncated
  * @param observed whether another thread reads during each write
  */
 record Configuration(
@@ -29,6 +30,7 @@ record Configuration(
         boolean keepsChanges,
         boolean observed,
         boolean savesImage,
+        boolean windows,
         long volumeBytes,
         int fsyncNanos,
         int coldPercent,
@@ -54,18 +56,19 @@ record Configuration(
     }
 
     static Configuration draw(Dice dice) {
-        int keys = dice.of(4, 12, 40, 40, 200, 1000);
+        int keys = dice.of(4, 12, 40, 40, 200, dice.of(1000, 1000, 3000));
         boolean large = keys == 4 && dice.oneIn(2);
         return new Configuration(
                 dice.of(KeyUniverse.Shape.values()),
                 keys,
                 dice.of(Access.values()),
                 large ? Content.SIMILAR : dice.of(Content.values()),
-                large ? 80_000 : keys == 1000 ? dice.of(20, 200) : dice.of(20, 200, 600, 3000),
+                large ? 80_000 : keys >= 1000 ? dice.of(20, 200) : dice.of(20, 200, 600, 3000),
                 dice.of(0, 0, 10, 60),
                 dice.oneIn(3),
                 dice.oneIn(2),
                 dice.oneIn(4),
+                dice.oneIn(8),
                 keys >= 40 && dice.oneIn(4) ? dice.of(512L << 10, 1L << 20) : LARGE_VOLUME,
                 dice.of(20_000, 500_000, 8_000_000),
                 dice.of(0, 0, 10, 100),

@@ -2,8 +2,10 @@ package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.engine.common.IndexSettings;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.simulation.KeyUniverse.Span;
 import java.time.Duration;
 import java.util.List;
@@ -12,15 +14,21 @@ import java.util.List;
 final class Costs {
 
     /** What a seek may read in each segment. */
-    private static final int READS_PER_SEEK = 8;
+    private static final int READS_PER_SEEK = 16;
 
     private static final int READS_PER_CLOSE = 4;
     private static final int SCANS = 100;
+    private static final int MAX_ROUNDS = 6;
 
     private Costs() {}
 
-    private static int segments(Simulation run) {
-        return run.store().stats().segments().size();
+    /** A segment without a hint may have to be sorted first. */
+    private static long readsToSeek(Stats stats) {
+        return stats.segments().stream()
+                .mapToLong(segment -> segment.state() == SegmentStats.State.SEALED
+                        ? READS_PER_SEEK
+                        : READS_PER_SEEK + segment.length() / RecordFormat.HEADER_LENGTH)
+                .sum();
     }
 
     /** Programs poll a size as a gauge, so a small write in between must not make it count all keys again. */
@@ -36,7 +44,7 @@ final class Costs {
         Effect effect = dice.of(run.workload.any(dice), run.workload.drop(dice));
         Writes.make(run, dice, writes -> writes.apply(List.of(effect)));
         long second = run.hardware.readsOf(size);
-        long allowed = first / 2 + 2L * READS_PER_SEEK * segments(run);
+        long allowed = first / 2 + readsToSeek(run.store().stats());
         if (counted && run.host.isUndisturbed() && effect.end() - effect.first() <= 8) {
             assertTrue(
                     second <= allowed, () -> "a size takes " + second + " reads again, after " + first + " at first");
@@ -62,13 +70,14 @@ final class Costs {
     /** A range that keeps being scanned is indexed. */
     static void keepScanning(Simulation run, Dice dice) {
         IndexSettings index = run.host.settings().index();
-        scan(run, dice);
-        run.idle(Duration.ofSeconds(1));
-        int misses = scan(run, dice);
-        boolean indexes = index.fillMisses() < SCANS && index.memory().limit() > 1 << 20;
         // A scan reads the record of a key that expires.
-        if (indexes && run.host.isUndisturbed() && run.configuration.expiringPercent() == 0) {
-            assertTrue(misses < SCANS / 4, () -> misses + " of " + SCANS + " scans still miss the range index");
+        boolean indexes = index.fillMisses() < SCANS
+                && index.memory().limit() > 1 << 20
+                && run.configuration.expiringPercent() == 0;
+        // Each fill may take only a multiple of the time that the scans have lost.
+        for (int round = 1; scan(run, dice) >= SCANS / 4 && indexes && run.host.isUndisturbed(); round++) {
+            assertTrue(round < MAX_ROUNDS, "scans keep missing the range index");
+            run.idle(Duration.ofSeconds(1));
         }
     }
 

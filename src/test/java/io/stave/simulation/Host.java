@@ -7,8 +7,10 @@ import io.stave.CorruptionException;
 import io.stave.MergeReport;
 import io.stave.Options;
 import io.stave.SnapshotOverflowException;
+import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StaveException;
+import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
 import io.stave.StoreIOException;
@@ -43,6 +45,7 @@ final class Host implements StoreListener {
     private EngineSettings settings = EngineSettings.DEFAULT;
     private @Nullable Stave store;
     private boolean stopped;
+    private boolean closing;
     private boolean powerFails;
 
     /** Whether another program takes the free space, or has since the store was opened. */
@@ -56,6 +59,9 @@ final class Host implements StoreListener {
     Host(Simulation run) {
         this.run = run;
         this.disk.capacity(run.configuration.volumeBytes());
+        if (run.configuration.windows()) {
+            disk.windowsRules();
+        }
         this.process = newProcess();
     }
 
@@ -176,6 +182,8 @@ final class Host implements StoreListener {
         } else if (e instanceof SnapshotOverflowException) {
             run.reach(Milestone.SNAPSHOT_OVERFLOW);
             excused = options.snapshotBytes() < 1 << 20;
+        } else if (e instanceof StoreClosedException) {
+            excused = closing;
         } else if (e instanceof StoreIOException) {
             excused = failing || isBlobOfLapsedValue(e) || e.getMessage().contains("Refresh it and read again");
         } else {
@@ -249,6 +257,9 @@ final class Host implements StoreListener {
             closeViews();
         }
         run.log("close");
+        if (!closing) {
+            noteMilestones(store().peekStats());
+        }
         boolean clean = run.tolerating(store()::close) && !needsRestart();
         store = null;
         closeViews();
@@ -257,6 +268,34 @@ final class Host implements StoreListener {
             run.history.durableUpTo(run.history.lastVersion());
         }
         endProcess(dice);
+    }
+
+    private void noteMilestones(Stats stats) {
+        run.reachIf(stats.recovery().keydirRestored(), Milestone.OPENED_FROM_IMAGE);
+        run.reachIf(!stats.recovery().cuts().isEmpty(), Milestone.TORN_TAIL);
+        run.reachIf(stats.backPressure().totalNanos() > 0, Milestone.WRITERS_THROTTLED);
+        run.reachIf(stats.transactions().conflicts() > 0, Milestone.FUNCTION_RETRIED);
+    }
+
+    /** Closes the store while other threads write, merge and read it. Each call must succeed or have no effect. */
+    void closeUnderLoad(Dice dice) {
+        closing = true;
+        Round round = new Round(run, dice);
+        try {
+            Writes.startConcurrent(run, round, dice);
+            round.observe(dice.split(), false);
+            Dice own = dice.split();
+            round.concurrently(() -> run.tolerating(() -> run.views.readSnapshot(own)));
+            if (dice.oneIn(2)) {
+                round.concurrently(() -> run.tolerating(store()::merge));
+            }
+            run.scheduler.sleep(dice.upTo(10 * run.configuration.fsyncNanos()));
+            run.log("begin to close");
+            run.tolerating(store()::close);
+        } finally {
+            round.finish();
+        }
+        restart(dice);
     }
 
     private void closeViews() {
@@ -277,6 +316,7 @@ final class Host implements StoreListener {
             disk = disk.afterCrash(state);
         }
         process = newProcess();
+        closing = false;
         powerFails = false;
         stopped = false;
         damaged = false;

@@ -1,5 +1,7 @@
 package io.stave.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -49,6 +51,7 @@ enum Operation {
     IDLE(70, 6, (run, dice) -> run.idle(Duration.ofMillis(dice.upTo(dice.oneIn(10) ? 100_000 : 5_000)))),
     SETTLE(30, 1, (run, dice) -> run.promises.settle(dice)),
     REOPEN(50, 2, (run, dice) -> run.host.restart(dice)),
+    CLOSE_UNDER_LOAD(20, 3, (run, dice) -> run.host.closeUnderLoad(dice)),
     SHORT_PROCESS(20, 2, Costs::shortProcess),
     CHECKPOINT(40, 4, (run, dice) -> run.backups.checkpoint(dice)),
     READ_BACKUP(60, 1, (run, dice) -> run.backups.verify(dice)),
@@ -59,6 +62,7 @@ enum Operation {
     POWER_CUT(30, 2, (run, dice) -> run.host.crashSoon(dice, true)),
     IO_ERROR(20, 3, (run, dice) -> run.host.failSoon(dice)),
     CROWDED_DISK(10, 1, (run, dice) -> run.host.crowd(dice)),
+    INTERRUPT(15, 5, Operation::interrupted),
     HEAL(90, 1, (run, dice) -> run.host.heal()),
     FILL_DISK(60, 1, (run, dice) -> run.promises.fillAndEmpty(dice)),
     CLOCK_JUMP(25, 2, (run, dice) -> run.host.shiftClock(dice)),
@@ -91,6 +95,19 @@ enum Operation {
 
     void run(Simulation run, Dice dice) {
         action.accept(run, dice);
+    }
+
+    /** An interrupt changes no result, and its flag stays set (I13). */
+    private static void interrupted(Simulation run, Dice dice) {
+        Operation call =
+                dice.of(PUT, BATCH, TRANSACTION, STREAM, ASYNCHRONOUS, DROP, READ_ALL, MERGE, CHECKPOINT, REOPEN);
+        run.log("interrupt " + call);
+        Thread.currentThread().interrupt();
+        try {
+            call.run(run, dice);
+        } finally {
+            assertTrue(Thread.interrupted(), "the interrupt flag is lost");
+        }
     }
 
     /** Enough to start the accelerators of scans. */

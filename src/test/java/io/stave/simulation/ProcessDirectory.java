@@ -8,9 +8,11 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.lock.LockOrder;
+import io.stave.engine.segments.StoreFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -192,7 +194,10 @@ final class ProcessDirectory implements StoreDirectory {
         @Override
         public void write(ByteBuffer source, long position) throws IOException {
             enter(Call.WRITE, name(), position);
-            file.write(source, position);
+            // It names the real process and host, on whose lengths the free space must not depend.
+            boolean owner = name().equals(StoreFiles.OWNER) && source.remaining() > 20;
+            file.write(
+                    owner ? ByteBuffer.wrap("pid=0\n".repeat(20).getBytes(StandardCharsets.UTF_8)) : source, position);
         }
 
         @Override

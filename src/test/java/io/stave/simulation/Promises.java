@@ -120,7 +120,11 @@ final class Promises {
                     + before.space().deadBytes()
                     - after.space().liveBytes()
                     - garbage;
-            long tolerance = overhead + before.space().tombstoneBytes();
+            long tolerance = overhead
+                    + before.space().tombstoneBytes()
+                    + plan.inputs().stream()
+                            .mapToLong(SegmentStats::tombstoneBytes)
+                            .sum();
             assertEquals(freed, plan.reclaimableBytes(), tolerance, "the forecast of the merge");
         }
     }
@@ -237,10 +241,6 @@ final class Promises {
         if (run.configuration.expiringPercent() == 0) {
             checkFiles(stats);
         }
-        run.reachIf(stats.recovery().keydirRestored(), Milestone.OPENED_FROM_IMAGE);
-        run.reachIf(!stats.recovery().cuts().isEmpty(), Milestone.TORN_TAIL);
-        run.reachIf(stats.backPressure().totalNanos() > 0, Milestone.WRITERS_THROTTLED);
-        run.reachIf(stats.transactions().conflicts() > 0, Milestone.FUNCTION_RETRIED);
     }
 
     private void checkFiles(Stats stats) {

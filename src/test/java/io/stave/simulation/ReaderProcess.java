@@ -8,6 +8,7 @@ import io.stave.ReadOnlyStave;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.lock.Platform;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +38,8 @@ final class ReaderProcess {
     void use(Dice dice) {
         if (dice.oneIn(15)) {
             close();
+        } else if (dice.oneIn(4)) {
+            readDuringRefresh(dice);
         } else if (dice.oneIn(3)) {
             read(view -> run.reads.all(name(), view), Runnable::run);
         } else {
@@ -49,6 +52,23 @@ final class ReaderProcess {
         if (run.includes(Operation.READER)) {
             run.reachIf(store().refresh(), Milestone.READER_ADVANCED);
             read(view -> dice.oneIn(3) ? run.reads.all(name(), view) : run.reads.any(name(), view, key, dice), checks);
+        }
+    }
+
+    private void readDuringRefresh(Dice dice) {
+        ReadOnlyStave view = store();
+        long before = view.version();
+        long from = run.millis();
+        Observation seen;
+        CompletableFuture<?> refresh = run.scheduler.start(view::refresh);
+        try {
+            seen = run.reads.any("the reader during a refresh from " + before, view, run.anyKey(dice), dice);
+        } finally {
+            Simulation.join(refresh);
+        }
+        run.log(seen.toString());
+        if (run.history.at(before) != null && run.history.at(view.version()) != null) {
+            seen.check(new Window(run.history.since(before), from, run.millis()));
         }
     }
 

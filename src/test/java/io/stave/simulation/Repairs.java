@@ -8,11 +8,13 @@ import io.stave.Entry;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
+import io.stave.StoreIOException;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.lock.Platform;
 import io.stave.engine.repair.Damage;
@@ -150,12 +152,17 @@ final class Repairs {
         run.host.close(dice);
         SimulatedDirectory files = run.host.copy();
         damage(files, dice);
+        List<RepairPlan> plans = new ArrayList<>();
+        if (dice.oneIn(3)) {
+            files = crashWhileRepairing(files, plans, dice);
+        }
         RepairPlan plan = repair(files);
+        plans.add(plan);
         Options options = Options.defaults().clock(Platform::now).mergePolicy(MergePolicy.manual());
         Value[] state;
         try (Stave repaired = Engine.open(run.host.access(files), options, run.host.settings())) {
             plan.losses().blobs().forEach(put -> repaired.delete(put.key(), put.version(), WriteOptions.defaults()));
-            state = compare(repaired, plan);
+            state = compare(repaired, plans);
         }
         run.history.restart(state);
         run.host.replaceDisk(files);
@@ -209,6 +216,22 @@ final class Repairs {
         Disks.delete(files, name);
     }
 
+    /** Returns the files that a power cut leaves. The repair has announced its plan before it changes any. */
+    private SimulatedDirectory crashWhileRepairing(SimulatedDirectory files, List<RepairPlan> announced, Dice dice) {
+        ProcessDirectory process = run.host.access(files);
+        int calls = dice.upTo(150);
+        run.log("repair, with a power cut after " + calls + " calls");
+        try {
+            SimulatedRepair.run(process, run.host.access(new SimulatedDirectory()), plan -> {
+                announced.add(plan);
+                process.dieAfter(calls);
+            });
+        } catch (IOException | StoreIOException e) {
+            assertTrue(process.isDead(), e::toString);
+        }
+        return files.afterCrash(CrashState.random(dice.seed()));
+    }
+
     private RepairPlan repair(SimulatedDirectory files) {
         try {
             RepairPlan plan = SimulatedRepair.run(run.host.access(files), run.host.access(new SimulatedDirectory()));
@@ -229,13 +252,13 @@ final class Repairs {
     }
 
     /** Returns the new state, in which each difference from the model must have been reported. */
-    private Value[] compare(Stave repaired, RepairPlan plan) {
-        Set<Integer> named = namedKeys(plan);
-        boolean unnamed = plan.damages().stream()
-                        .anyMatch(damage -> damage.cut() != null
-                                || (damage.records() == null && !damage.lost().isEmpty()))
-                || (plan.rebuild() != null && plan.rebuild().missingSegments() > 0)
-                || !repaired.recoveryReport().cuts().isEmpty(); // damage after the last sync marker
+    private Value[] compare(Stave repaired, List<RepairPlan> plans) {
+        Set<Integer> named = plans.stream().flatMap(this::namedKeys).collect(Collectors.toSet());
+        // The open truncates damage after the last sync marker.
+        boolean unnamed = plans.stream().anyMatch(Repairs::hasUnnamedLoss)
+                || !repaired.recoveryReport().cuts().isEmpty();
+        boolean dropsLost =
+                plans.stream().anyMatch(plan -> !plan.mayHaveHeldDrops().isEmpty());
         Value[] state = run.history.current().clone();
         int changed = 0;
         for (int key = 0; key < state.length; key++) {
@@ -254,9 +277,7 @@ final class Repairs {
                 changed += entry == null && state[key] != null ? 1 : 0;
                 continue;
             }
-            if (!unnamed
-                    && !named.contains(key)
-                    && (entry == null || plan.mayHaveHeldDrops().isEmpty())) {
+            if (!unnamed && !named.contains(key) && (entry == null || !dropsLost)) {
                 seen.check(before);
             }
             assertTrue(entry == null || run.workload.wasWritten(key, entry.value()), "a value that was never written");
@@ -265,11 +286,18 @@ final class Repairs {
                     ? null
                     : new Value(entry.value(), Value.expiry(entry.expiry()), entry.version(), entry.version());
         }
-        assertTrue(plan.losses().keys() <= changed, "intact keys are reported as lost");
+        assertTrue(plans.get(0).losses().keys() <= changed, "intact keys are reported as lost");
         return state;
     }
 
-    private Set<Integer> namedKeys(RepairPlan plan) {
+    private static boolean hasUnnamedLoss(RepairPlan plan) {
+        return (plan.rebuild() != null && plan.rebuild().missingSegments() > 0)
+                || plan.damages().stream()
+                        .anyMatch(damage -> damage.cut() != null
+                                || (damage.records() == null && !damage.lost().isEmpty()));
+    }
+
+    private Stream<Integer> namedKeys(RepairPlan plan) {
         Stream<byte[]> lost = plan.damages().stream()
                 .flatMap(damage -> damage.records() == null ? Stream.empty() : damage.records().stream())
                 .map(Damage.LostRecord::key);
@@ -278,6 +306,6 @@ final class Repairs {
         Stream<byte[]> doubtful = Stream.of(plan.unconfirmed(), plan.losses().blobs(), undecided)
                 .flatMap(List::stream)
                 .map(KeyRecord::key);
-        return Stream.concat(lost, doubtful).map(run.keys::indexOf).collect(Collectors.toSet());
+        return Stream.concat(lost, doubtful).map(run.keys::indexOf);
     }
 }

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The concurrent calls of one step. Once all have returned, their versions give the order of the writes, in which each
@@ -22,12 +22,9 @@ final class Round {
     private final List<Write> writes = new ArrayList<>();
     private final List<Runnable> checks = new ArrayList<>();
     private final List<CompletableFuture<?>> writers = new ArrayList<>();
-    private final @Nullable CompletableFuture<?> observer;
+    private final List<CompletableFuture<?>> observers = new ArrayList<>();
     private long acknowledged;
     private boolean written;
-
-    /** The newest version that the observer has seen, behind which it may never fall. */
-    private long observed;
 
     Round(Simulation run, Dice dice) {
         this.run = run;
@@ -35,7 +32,9 @@ final class Round {
         this.startMillis = run.millis();
         this.acknowledged = history.lastVersion();
         Dice own = dice.split();
-        this.observer = run.configuration.observed() ? run.scheduler.start(() -> observe(own)) : null;
+        if (run.configuration.observed()) {
+            observe(own, true);
+        }
     }
 
     /** Runs a task on a thread of its own. */
@@ -63,16 +62,22 @@ final class Round {
         }
     }
 
-    private void observe(Dice dice) {
+    /** Starts a thread that reads until the writes have ended. Only one may use the reader. */
+    void observe(Dice dice, boolean usesReader) {
+        observers.add(run.scheduler.start(() -> keepReading(dice, usesReader)));
+    }
+
+    private void keepReading(Dice dice, boolean usesReader) {
+        AtomicLong newest = new AtomicLong(); // no later read of this thread may fall behind it
         for (int i = 0; i < 6 && !written; i++) {
             run.scheduler.sleep(dice.upTo(4 * run.configuration.fsyncNanos()));
             int key = writes.isEmpty() || dice.oneIn(3) ? run.anyKey(dice) : keyOf(dice.among(writes), dice);
             run.tolerating(() -> {
-                switch (dice.below(8)) {
+                switch (dice.below(usesReader ? 8 : 7)) {
                     case 0 -> observeSnapshot(key, dice);
-                    case 2 -> assertTrue(run.store().peekStats().lastVersion() >= history.lastVersion());
-                    case 1 -> run.reader.refresh(key, dice, checks::add);
-                    default -> observeStore(key, dice);
+                    case 1 -> assertTrue(run.store().peekStats().lastVersion() >= history.lastVersion());
+                    case 7 -> run.reader.refresh(key, dice, checks::add);
+                    default -> observeStore(key, dice, newest);
                 }
             });
         }
@@ -84,14 +89,14 @@ final class Round {
                 : Math.min(run.keys.count() - 1, dice.among(write.effects).first());
     }
 
-    private void observeStore(int key, Dice dice) {
+    private void observeStore(int key, Dice dice, AtomicLong newest) {
         long floor = acknowledged;
         long from = run.millis();
         Observation seen = run.reads.any("a concurrent read", run.store(), key, dice);
         long to = run.millis();
         checks.add(() -> {
-            seen.check(new Window(history.since(Math.max(floor, observed)), from, to));
-            observed = Math.max(observed, history.endOfCommit(seen.newestVersion()));
+            seen.check(new Window(history.since(Math.max(floor, newest.get())), from, to));
+            newest.accumulateAndGet(history.endOfCommit(seen.newestVersion()), Math::max);
         });
     }
 
@@ -114,9 +119,7 @@ final class Round {
             written = true;
             writes.forEach(write -> run.log(write.toString()));
         }
-        if (observer != null) {
-            Simulation.join(observer);
-        }
+        observers.forEach(Simulation::join);
         for (Write write : writes) {
             if (write.failure != null) {
                 run.host.failed(write);

@@ -74,8 +74,12 @@ final class Writes {
         }
     }
 
-    /** Few enough for a search through all the orders of those that a crash leaves in doubt. */
     void concurrent() {
+        startConcurrent(run, round, dice);
+    }
+
+    /** Few enough for a search through all the orders of those that a crash leaves in doubt. */
+    static void startConcurrent(Simulation run, Round round, Dice dice) {
         for (int i = 2 + dice.below(3); i > 0; i--) {
             Writes writer = new Writes(run, round, dice.split());
             Kind kind = dice.among(CONCURRENT);

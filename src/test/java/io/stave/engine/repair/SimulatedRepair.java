@@ -2,6 +2,7 @@ package io.stave.engine.repair;
 
 import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
+import java.util.function.Consumer;
 
 /** Runs the steps of {@link Repair#run} on simulated directories. */
 public final class SimulatedRepair {
@@ -9,7 +10,13 @@ public final class SimulatedRepair {
     private SimulatedRepair() {}
 
     public static RepairPlan run(StoreDirectory store, StoreDirectory quarantine) throws IOException {
+        return run(store, quarantine, plan -> {});
+    }
+
+    public static RepairPlan run(StoreDirectory store, StoreDirectory quarantine, Consumer<RepairPlan> announce)
+            throws IOException {
         RepairPlan plan = RepairInspection.plan(store);
+        announce.accept(plan);
         if (plan.changesSegments()) {
             Repair.replaceSegments(store, quarantine, plan);
         }
