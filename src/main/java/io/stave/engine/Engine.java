@@ -105,7 +105,7 @@ public final class Engine extends AbstractStoreReader
     /**
      * Opens the store in {@code directory}. Closing the store closes the directory.
      *
-     * @param inline whether background work runs on the calling threads, which makes simulations deterministic
+     * @param inline whether background work runs on the calling threads, for tests that step through it
      */
     public static Stave open(StoreDirectory directory, Options options, boolean inline) {
         return open(directory, options, EngineSettings.of(inline));

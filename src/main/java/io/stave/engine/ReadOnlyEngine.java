@@ -38,10 +38,10 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
     private final Path path;
 
     private ReadOnlyEngine(SecondaryStore store, StoreDirectory directory, EngineSettings settings) {
-        this(store, directory, new SortedViews(store.reads::segments, directory, settings));
+        this(store, directory, settings, new SortedViews(store.reads::segments, directory, settings));
     }
 
-    private ReadOnlyEngine(SecondaryStore store, StoreDirectory directory, SortedViews views) {
+    private ReadOnlyEngine(SecondaryStore store, StoreDirectory directory, EngineSettings settings, SortedViews views) {
         super(
                 store.reads,
                 store.events,
@@ -49,6 +49,7 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
                         store.reads,
                         store.events,
                         new Timeline(store::published, store.clock::now),
+                        settings.index(),
                         views,
                         null,
                         bounds -> -1),
@@ -71,7 +72,7 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
     /**
      * Opens the store in {@code directory}. Closing the store closes the directory.
      *
-     * @param inline whether background work runs on the calling threads, which makes simulations deterministic
+     * @param inline whether background work runs on the calling threads, for tests that step through it
      */
     public static ReadOnlyStave open(StoreDirectory directory, Options options, boolean inline) {
         return open(directory, options, EngineSettings.of(inline));

@@ -33,8 +33,8 @@ public final class Scheduler {
     public static final Scheduler SHARED = new Scheduler(Scheduler::newThread);
 
     /**
-     * Has no threads and no timer, which makes simulations deterministic. Tasks run at once on the calling thread, and
-     * a duty runs only when it is woken.
+     * Has no threads and no timer, for tests that step through the work of a store. Tasks run at once on the calling
+     * thread, and a duty runs only when it is woken.
      */
     public static final Scheduler INLINE = new Scheduler(SHARED.factory);
 

@@ -135,7 +135,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
         return running;
     }
 
-    /** The caller's locks do not count, since only simulations run a worker on the calling thread. */
+    /** The caller's locks do not count, since only tests run a worker on the calling thread. */
     private static void runInline(Runnable work) {
         int[] held = LockOrder.suspend();
         try {

@@ -63,7 +63,8 @@ public final class Queries implements PublicationListener {
         this.views = new SortedViews(store.reads()::segments, store.directory(), store.settings());
         this.bulkFill = new BulkFill(index, store.settings());
         Timeline timeline = new Timeline(publication::published, store.clock()::now);
-        this.keys = new LiveKeys(store.reads(), store.events(), timeline, views, bulkFill, this::size);
+        this.keys = new LiveKeys(
+                store.reads(), store.events(), timeline, store.settings().index(), views, bulkFill, this::size);
         this.savedRanges = new SavedRanges(keys, store.segments());
     }
 

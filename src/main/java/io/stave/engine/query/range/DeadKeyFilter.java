@@ -15,9 +15,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class DeadKeyFilter {
 
-    /** A stretch is reported once it has cost this many entries. Shorter ones are cheaper to scan than to remember. */
-    static final int MIN_STRETCH = 32;
-
     /** Limits the work per run at the start of a scan. Further ranges are skipped when the scan reaches them. */
     private static final int MAX_RANGES_AT_START = 4;
 
@@ -25,6 +22,7 @@ final class DeadKeyFilter {
     private final Bounds bounds;
     private final long published;
     private final long time;
+    private final int minStretch;
     private final Consumer<Span> found;
     private final int step;
     private final int first;
@@ -45,13 +43,15 @@ final class DeadKeyFilter {
      *
      * @param published all records up to this sequence are published and included in the scan; 0 if unknown
      * @param time the time that determines expiry, in epoch milliseconds
+     * @param minStretch a stretch is reported once it has cost this many entries
      * @param found receives new ranges
      */
-    DeadKeyFilter(DeadRanges known, Bounds bounds, long published, long time, Consumer<Span> found) {
+    DeadKeyFilter(DeadRanges known, Bounds bounds, long published, long time, int minStretch, Consumer<Span> found) {
         this.known = known;
         this.bounds = bounds;
         this.published = published;
         this.time = time;
+        this.minStretch = minStretch;
         this.found = found;
         this.step = bounds.descending() ? -1 : 1;
         this.first = bounds.descending() ? known.lastBefore(bounds.to()) : known.firstFrom(bounds.from());
@@ -131,7 +131,7 @@ final class DeadKeyFilter {
 
     /** Whether the current stretch is the first and is long enough to be reported. */
     boolean startedSlowly() {
-        return lastLive == null && wasted >= MIN_STRETCH;
+        return lastLive == null && wasted >= minStretch;
     }
 
     /**
@@ -153,7 +153,7 @@ final class DeadKeyFilter {
 
     /** Ends the current stretch at a possibly live key, or at the end of the bounds if {@code live} is null. */
     void endStretch(byte @Nullable [] live) {
-        if (wasted >= MIN_STRETCH && published > 0) {
+        if (wasted >= minStretch && published > 0) {
             byte[] below = bounds.descending() ? live : lastLive;
             byte[] above = bounds.descending() ? lastLive : live;
             byte[] from = below == null ? bounds.from() : Bounds.successor(below);

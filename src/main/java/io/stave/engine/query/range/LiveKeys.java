@@ -5,6 +5,7 @@ import io.stave.Entry;
 import io.stave.StaveException;
 import io.stave.StoreIOException;
 import io.stave.engine.common.EventDispatcher;
+import io.stave.engine.common.IndexSettings;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordFormat;
@@ -43,6 +44,7 @@ public final class LiveKeys implements RangeSource {
     private final EventDispatcher events;
     private final Timeline timeline;
     private final SortedViews views;
+    private final int deadEntries;
     private volatile Cache cache;
 
     /** Null for a read-only store, whose refresh does not learn the keys that have changed. */
@@ -63,6 +65,7 @@ public final class LiveKeys implements RangeSource {
             ReadPath reads,
             EventDispatcher events,
             Timeline timeline,
+            IndexSettings settings,
             SortedViews views,
             @Nullable BulkFill bulk,
             ToLongFunction<Bounds> sizes) {
@@ -73,12 +76,14 @@ public final class LiveKeys implements RangeSource {
         this.events = events;
         this.timeline = timeline;
         this.views = views;
+        this.deadEntries = settings.deadEntries();
         this.cache = newCache();
     }
 
     private Cache newCache() {
         SortedKeys sorted = new SortedKeys(
                 views,
+                deadEntries,
                 segment -> new SegmentFile(reads, segment, replaced -> {
                     throw new SegmentReplacedException(replaced.name());
                 }));

@@ -49,6 +49,7 @@ public final class SortedKeys {
     private final Set<Segment> failedHints = ConcurrentHashMap.newKeySet();
 
     private final SortedViews views;
+    private final int deadEntries;
     private final ScanWorkspace.Pool workspaces;
     private final AtomicReference<DeadRanges> dead;
 
@@ -59,13 +60,18 @@ public final class SortedKeys {
     private final @Nullable SortedKeys store;
 
     /** {@code files} opens segments, which stay open while this object is in use. */
-    SortedKeys(SortedViews views, Function<Segment, ReadableFile> files) {
-        this(views, files, null, DeadRanges.NONE);
+    SortedKeys(SortedViews views, int deadEntries, Function<Segment, ReadableFile> files) {
+        this(views, deadEntries, files, null, DeadRanges.NONE);
     }
 
     private SortedKeys(
-            SortedViews views, Function<Segment, ReadableFile> files, @Nullable SortedKeys store, DeadRanges known) {
+            SortedViews views,
+            int deadEntries,
+            Function<Segment, ReadableFile> files,
+            @Nullable SortedKeys store,
+            DeadRanges known) {
         this.views = views;
+        this.deadEntries = deadEntries;
         this.files = files;
         this.store = store;
         this.workspaces = store == null ? new ScanWorkspace.Pool() : store.workspaces;
@@ -77,7 +83,7 @@ public final class SortedKeys {
         long lastKnownDrop = lastDrop;
         DeadRanges known = Objects.requireNonNull(dead.get());
         return () -> {
-            SortedKeys keys = new SortedKeys(views, snapshotFiles, this, known);
+            SortedKeys keys = new SortedKeys(views, deadEntries, snapshotFiles, this, known);
             keys.lastDrop = lastKnownDrop;
             return keys;
         };
@@ -113,13 +119,17 @@ public final class SortedKeys {
         DeadRanges known = Objects.requireNonNull(dead.get()); // before the view is taken: see DeadKeyFilter
         ScanView view = current.get();
         long published = damaged.isEmpty() ? view.published() : 0;
-        return merge(view, bounds, damaged, new DeadKeyFilter(known, bounds, published, view.time(), this::remember));
+        return merge(
+                view,
+                bounds,
+                damaged,
+                new DeadKeyFilter(known, bounds, published, view.time(), deadEntries, this::remember));
     }
 
     /** Like {@link #merge}, but also returns the keys that are known to be dead, unless {@code skipped} hides them. */
     MergedKeys mergeAll(ScanView view, Bounds bounds, @Nullable Drop skipped) throws IOException {
         DeadRanges hidden = skipped == null ? DeadRanges.NONE : DeadRanges.NONE.with(hiddenBy(skipped));
-        return merge(view, bounds, Set.of(), new DeadKeyFilter(hidden, bounds, 0, 0, span -> {}));
+        return merge(view, bounds, Set.of(), new DeadKeyFilter(hidden, bounds, 0, 0, deadEntries, span -> {}));
     }
 
     private static Span hiddenBy(Drop drop) {

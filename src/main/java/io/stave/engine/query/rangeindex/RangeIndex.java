@@ -57,6 +57,7 @@ public final class RangeIndex implements IndexMemory.User {
     private final LongSupplier published;
     private final IndexMemory memory;
     private final int leafKeys;
+    private final boolean keepsLocations;
     private final FillPacer pacer;
     private final LeafMap leaves;
 
@@ -91,6 +92,7 @@ public final class RangeIndex implements IndexMemory.User {
         this.published = published;
         this.memory = settings.memory();
         this.leafKeys = settings.leafKeys();
+        this.keepsLocations = settings.locations();
         this.leaves = new LeafMap(lock, memory, leafKeys);
         this.pacer = new FillPacer(settings.clock());
     }
@@ -149,7 +151,7 @@ public final class RangeIndex implements IndexMemory.User {
      * @return the leaf with which the scan continues, which has the same keys
      */
     public Leaf remember(Leaf leaf, long since, int first, int step, Location[] at, int found) {
-        boolean possible = leaf.locations() != null || (!leaf.hasExpiries() && memory.hasSpareRoom());
+        boolean possible = leaf.locations() != null || (keepsLocations && !leaf.hasExpiries() && memory.hasSpareRoom());
         if (!possible || !tryLockAt(since)) {
             return leaf;
         }
