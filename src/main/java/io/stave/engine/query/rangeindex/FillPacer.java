@@ -18,6 +18,9 @@ public final class FillPacer {
     /** Limits how long fills can go on at once, for example after a scan that had to sort a segment. */
     private static final long MAX_CREDIT_NANOS = 500_000;
 
+    /** A longer fill has met a pause of its thread, which would otherwise prevent fills for thousands of scans. */
+    private static final int MAX_MISSES_PER_FILL = 32;
+
     private final LongSupplier clock;
     private final AtomicLong credit = new AtomicLong();
 
@@ -56,6 +59,7 @@ public final class FillPacer {
     }
 
     void filled(long start, boolean evicted) {
-        credit.addAndGet((start - now()) * (evicted ? EVICTION_FACTOR : 1));
+        long nanos = Math.min(now() - start, Math.max(MAX_CREDIT_NANOS, MAX_MISSES_PER_FILL * missNanos));
+        credit.addAndGet(-nanos * (evicted ? EVICTION_FACTOR : 1));
     }
 }
