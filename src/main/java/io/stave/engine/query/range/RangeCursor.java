@@ -129,6 +129,7 @@ public final class RangeCursor<T> implements Range.Cursor<T>, ExpiryCursor {
                 if (!pending) {
                     keys = null; // it may have failed in mid-step
                 }
+                source.ensureOpen(); // a close takes the files away
                 throw new StoreIOException("range scan failed: " + FileErrors.describe(e), e);
             } catch (StackOverflowError e) {
                 if (!pending) {

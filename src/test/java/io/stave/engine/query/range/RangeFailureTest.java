@@ -1,6 +1,7 @@
 package io.stave.engine.query.range;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
@@ -9,11 +10,16 @@ import io.stave.Options;
 import io.stave.Range;
 import io.stave.Snapshot;
 import io.stave.Stave;
+import io.stave.StoreClosedException;
 import io.stave.StoreIOException;
 import io.stave.engine.Engine;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.Silence;
+import io.stave.internal.Bounds;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.nio.channels.ClosedChannelException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -131,5 +137,25 @@ class RangeFailureTest {
             assertEquals(List.of(), each.leaks());
         }
         assertTrue(failed < 60, "the scan falls back to the segment if a hint is unreadable");
+    }
+
+    @Test
+    void scanWhoseFileAConcurrentCloseHasTakenReportsTheClose() {
+        AtomicBoolean closed = new AtomicBoolean();
+        InvocationHandler closesDuringARead = (proxy, method, arguments) -> {
+            if (closed.get()) {
+                throw new StoreClosedException();
+            } else if (method.getName().equals("open")) {
+                closed.set(true);
+                throw new ClosedChannelException();
+            }
+            return null;
+        };
+        RangeSource source = (RangeSource) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {RangeSource.class}, closesDuringARead);
+        try (RangeCursor<byte[]> cursor =
+                new RangeCursor<>(source, new Bounds(new byte[0], null, false), CandidateKeys::key)) {
+            assertThrows(StoreClosedException.class, cursor::hasNext);
+        }
     }
 }
