@@ -157,7 +157,7 @@ final class RebuildInspection {
                                 List.copyOf(leftovers),
                                 undecided,
                                 warnings.missing().size(),
-                                warnings.list(damages, lostDrops)),
+                                warnings.list(damages, unreadable, lostDrops)),
                         puts.stream().filter(put -> !merges.wasDropped(put)).toList())
                 .withLostDrops(lostDrops);
     }

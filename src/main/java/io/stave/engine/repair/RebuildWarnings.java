@@ -68,7 +68,7 @@ final class RebuildWarnings {
                 && !files.segments().containsKey(segment.id() - 1);
     }
 
-    /** The segments of which not even the hint is left. */
+    /** The segments of which not even a usable hint is left. */
     List<LostDrops.Missing> missing() throws IOException {
         return withoutFile().stream()
                 .filter(segment -> !files.segments().containsKey(segment.id()))
@@ -78,6 +78,7 @@ final class RebuildWarnings {
     private List<LostDrops.Missing> withoutFile() throws IOException {
         Map<Long, LostDrops.Missing> missing = new TreeMap<>();
         gaps.forEach(gap -> missing.put(gap.id(), gap));
+        files.hintedOnly().forEach(id -> missing.put(id, new LostDrops.Missing(id, SegmentNames.segment(id))));
         for (ListedSegment listed : merged == null ? List.<ListedSegment>of() : merged.segments()) {
             String name = SegmentNames.segment(listed.id());
             if ((listed.isSealed() || listed.length() > SegmentHeader.LENGTH) && !directory.exists(name)) {
@@ -102,7 +103,8 @@ final class RebuildWarnings {
         return null;
     }
 
-    List<String> list(List<Damage> damages, List<String> mayHaveHeldDrops) throws IOException {
+    List<String> list(List<Damage> damages, List<LostDrops.Missing> unreadable, List<String> mayHaveHeldDrops)
+            throws IOException {
         List<String> warnings = new ArrayList<>();
         List<String> missing =
                 withoutFile().stream().map(LostDrops.Missing::name).toList();
@@ -117,6 +119,10 @@ final class RebuildWarnings {
         if (!missing.isEmpty()) {
             warnings.add("segments are missing: " + String.join(", ", missing)
                     + ". Records that no other file has are lost, and older or deleted values may be back");
+        }
+        for (LostDrops.Missing segment : unreadable) {
+            warnings.add("no record of " + segment.name() + " can be read, which is normal if the store stopped while"
+                    + " it wrote that file. Otherwise they are lost, and older or deleted values may be back");
         }
         String end = vanishedEnd();
         if (end != null) {

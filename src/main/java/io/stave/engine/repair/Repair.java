@@ -200,6 +200,9 @@ public final class Repair {
                 .withRetention(null);
         if (!reserved.segments().stream().allMatch(ListedSegment::isSealed)) {
             reserved = reserved.withSequenceCeiling(ManifestEditor.ceilingAfterDroppingLog(reserved));
+        } else {
+            // The feed restarts at the ceiling, which a follower of the last write must not have reached (I14).
+            reserved = reserved.withSequenceCeiling(reserved.sequenceCeiling() + 1);
         }
         if (plan.rebuild() == null) {
             ManifestFile.install(directory, reserved);

@@ -42,6 +42,7 @@ final class SegmentDiscovery {
     private final NavigableMap<Long, FoundSegment> segments = new TreeMap<>();
     private final List<Rebuild.Leftover> unidentified = new ArrayList<>();
     private final List<Long> destroyed = new ArrayList<>();
+    private final List<Long> hintedOnly = new ArrayList<>();
 
     /** The store that wrote each segment and blob, by file id. */
     private final NavigableMap<Long, StoreId> writers = new TreeMap<>();
@@ -122,6 +123,14 @@ final class SegmentDiscovery {
     /** The ids of those among them that are long enough to have held records. */
     List<Long> destroyed() {
         return destroyed;
+    }
+
+    /**
+     * The ids of hints that follow all segments, and name a store that wrote none of them. Either they are foreign, or
+     * a restored store has lost all that it wrote.
+     */
+    List<Long> hintedOnly() {
+        return hintedOnly;
     }
 
     /** The stores that wrote the files, the latest first. A restored store has several. */
@@ -211,7 +220,9 @@ final class SegmentDiscovery {
                 destroyed.add(id);
             }
         } catch (NoSuchFileException e) {
-            return; // an unusable hint without a segment
+            if (hint != null && id > writers.lastKey()) {
+                hintedOnly.add(id);
+            }
         }
     }
 

@@ -1,18 +1,24 @@
 package io.stave.engine.changes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Change;
 import io.stave.Changes;
+import io.stave.ChangesLostException;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.engine.Engine;
+import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.model.SimulatedProcess;
+import io.stave.engine.repair.SimulatedRepair;
 import io.stave.engine.support.QuietLog;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -97,6 +103,24 @@ class ChangesCrashTest {
         try (Stave store = Engine.open(disk, OPTIONS, true)) {
             List<String> keys = changesAfter(store, acknowledged.version);
             assertEquals("-key1", keys.isEmpty() ? "nothing" : keys.get(0), where);
+        }
+    }
+
+    @Test
+    void followerOfTheLastWriteMustStartAgainAfterARepair() throws IOException {
+        Options keeping = Options.defaults().keepChanges(Duration.ofDays(1));
+        SimulatedDirectory files = new SimulatedDirectory();
+        String token;
+        try (Stave store = Engine.open(new SimulatedProcess(files), keeping, true);
+                Changes.Cursor cursor = store.changes(new byte[0]).after(store.put(new byte[] {1}, new byte[500]))) {
+            token = cursor.token();
+        }
+        files.flip(SegmentNames.segment(1), 300);
+        assertEquals(
+                1, SimulatedRepair.run(files, new SimulatedDirectory()).losses().keys());
+        try (Stave store = Engine.open(files, keeping, true)) {
+            assertThrows(
+                    ChangesLostException.class, () -> store.changes(new byte[0]).resume(token));
         }
     }
 }

@@ -7,13 +7,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.CorruptionException;
 import io.stave.MergePolicy;
 import io.stave.Options;
+import io.stave.SegmentStats;
 import io.stave.Stave;
+import io.stave.engine.Engine;
+import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.manifest.StoreSecret;
 import io.stave.engine.io.RealDirectory;
+import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.model.SimulatedProcess;
+import io.stave.engine.segments.MergedFile;
 import io.stave.engine.support.LogFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -213,5 +219,23 @@ class RepairLogTest {
             Files.delete(store.resolve(second.name()));
             assertEquals(synced ? "a b d" : "a b", repaired(store));
         }
+    }
+
+    @Test
+    void rebuildWarnsOfAnOutputWhoseOnlyRecordIsDamaged() throws IOException {
+        SimulatedDirectory files = new SimulatedDirectory();
+        SegmentStats output;
+        try (Stave store = Engine.open(new SimulatedProcess(files), Options.defaults(), true)) {
+            store.put(new byte[] {1}, new byte[500]);
+            store.put(new byte[] {1}, new byte[500]);
+            store.merge();
+            output = store.stats().segments().get(0);
+        }
+        for (String name : List.of(ManifestFile.NAME, MergedFile.NAME, HintFile.name(output.id()))) {
+            files.delete(name);
+        }
+        files.flip(output.fileName(), 300);
+        Rebuild rebuild = SimulatedRepair.run(files, new SimulatedDirectory()).rebuild();
+        assertTrue(rebuild.warnings().toString().contains("no record of " + output.fileName()), rebuild::toString);
     }
 }
