@@ -65,7 +65,7 @@ public final class Storage {
 
         SegmentSizing sizing =
                 new SegmentSizing(segments, options.mergePolicy(), options.segmentLength(), reserve.volumeBytes());
-        this.space = new DiskSpace(directory, segments, sizing, reserve, diskFull, events);
+        this.space = new DiskSpace(directory, segments, sizing, reserve, this::bytesToListDrops, diskFull, events);
         this.zstdLender = space::lendLibraryShare;
         this.manifestEditor = new ManifestEditor(
                 directory,
@@ -114,8 +114,11 @@ public final class Storage {
     }
 
     private boolean makeRoomForManifest(Reserve reserve) {
-        return reserve.shrinkForManifest(
-                segments.list().size() + 1, reads.drops().bytes());
+        return reserve.shrinkForManifest(segments.list().size() + 1, bytesToListDrops());
+    }
+
+    private long bytesToListDrops() {
+        return manifestEditor.bytesToList(reads.drops());
     }
 
     /** Changes with every get and write. */

@@ -46,9 +46,13 @@ record DiskShares(long merge, long deletes, long hints, long hintInFlight, long 
     /** A smaller volume is not the system disk, so zstd-jni can be unpacked elsewhere. */
     private static final long MIN_VOLUME_FOR_LIBRARY = 64 << 20;
 
-    /** Computes the shares for a store with these segments, allowing for a running merge round. */
+    /**
+     * Computes the shares for a store with these segments, allowing for a running merge round.
+     *
+     * @param drops what MANIFESTs need for the unfinished drops. It has no maximum, since an open needs it too
+     */
     static DiskShares of(
-            LiveSegments segments, SegmentSizing sizing, long volume, MergeSpace round, long hintInFlight) {
+            LiveSegments segments, SegmentSizing sizing, long volume, MergeSpace round, long hintInFlight, long drops) {
         long length = sizing.now();
         long maxBytes = volume / VOLUME_SHARES;
         long deletes = Math.min(Math.max(length / DELETES_SHARE, MIN_DELETE_BYTES), maxBytes / DELETES_SHARE);
@@ -62,7 +66,7 @@ record DiskShares(long merge, long deletes, long hints, long hintInFlight, long 
         }
         long merge = copies + copies / HINT_SHARE + mergeOverhead(segments, volume) + slack(volume);
         return new DiskShares(
-                Math.max(0, Math.min(merge, maxBytes - deletes) - round.lent()) + round.pendingBytes,
+                Math.max(0, Math.min(merge, maxBytes - deletes) - round.lent()) + round.pendingBytes + drops,
                 deletes,
                 hints,
                 hintInFlight,

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +57,7 @@ public final class DiskSpace {
     private final LiveSegments segments;
     private final SegmentSizing sizing;
     private final Reserve file;
+    private final LongSupplier dropBytes;
     private final Runnable refusal;
     private final EventDispatcher events;
     private final StoreLog logger;
@@ -91,6 +93,7 @@ public final class DiskSpace {
     /**
      * Creates an instance without touching the file system.
      *
+     * @param dropBytes the space that MANIFESTs need for the unfinished drops
      * @param refusal run when an append is rejected, since a merge may help
      */
     public DiskSpace(
@@ -98,12 +101,14 @@ public final class DiskSpace {
             LiveSegments segments,
             SegmentSizing sizing,
             Reserve file,
+            LongSupplier dropBytes,
             Runnable refusal,
             EventDispatcher events) {
         this.directory = directory;
         this.segments = segments;
         this.sizing = sizing;
         this.file = file;
+        this.dropBytes = dropBytes;
         this.refusal = refusal;
         this.events = events;
         this.logger = new StoreLog(directory.path());
@@ -112,7 +117,21 @@ public final class DiskSpace {
     }
 
     private DiskShares shares() {
-        return DiskShares.of(segments, sizing, file.volumeBytes(), round, hintInFlight);
+        return DiskShares.of(segments, sizing, file.volumeBytes(), round, hintInFlight, shareOfDrops(0));
+    }
+
+    /** A merge can do without its hint, so drops need a share of their own only beyond the room for that. */
+    private long shareOfDrops(long more) {
+        return Math.max(0, dropBytes.getAsLong() + more - sizing.now() / DiskShares.HINT_SHARE);
+    }
+
+    /** Returns how much more must stay free once MANIFESTs need another {@code bytes} for drops. */
+    public long growthForDrops(long bytes) {
+        return bytes == 0 ? 0 : Math.max(0, shareOfDrops(bytes) - shareOfDrops(0));
+    }
+
+    private long mergeOverhead() {
+        return DiskShares.mergeOverhead(segments, file.volumeBytes()) + shareOfDrops(0);
     }
 
     /** The space accounting of the running merge round. */
@@ -127,10 +146,10 @@ public final class DiskSpace {
     /**
      * Throws if there is no space to append {@code bytes}. An {@code urgent} append may use the share for deletes.
      *
-     * @param hint the bytes that the append adds to its segment's hint
+     * @param later the bytes that the append adds to its segment's hint and to MANIFESTs
      */
-    public void admit(long bytes, long hint, boolean urgent) throws IOException {
-        long needed = bytes + hint;
+    public void admit(long bytes, long later, boolean urgent) throws IOException {
+        long needed = bytes + later;
         left -= Math.min(left, needed);
         if (needed <= credit) {
             credit -= needed;
@@ -309,7 +328,7 @@ public final class DiskSpace {
         DiskShares shares = shares();
         long all = file.all();
         long forRoot = rootReservedBytes();
-        long room = Math.max(0, all + forRoot - DiskShares.mergeOverhead(segments, file.volumeBytes()));
+        long room = Math.max(0, all + forRoot - mergeOverhead());
         return new MergeRoom(
                 relievable ? pressure(shares, all, forRoot) : Level.AMPLE,
                 room - room / (DiskShares.HINT_SHARE + 1),
@@ -368,8 +387,7 @@ public final class DiskSpace {
         DiskShares shares = shares();
         long all = available() - bytes - bytesToCopy;
         boolean fits = all >= shares.floorForPuts()
-                || (all >= DiskShares.mergeOverhead(segments, file.volumeBytes())
-                        && all + round.bytesToFree >= shares.merge() + round.lent());
+                || (all >= mergeOverhead() && all + round.bytesToFree >= shares.merge() + round.lent());
         checkHint(id, fits, "merges");
         Reservation reserved = reserveOutput(bytes + bytesToCopy);
         reserved.release(bytesToCopy);
@@ -440,6 +458,7 @@ public final class DiskSpace {
 
     /** Regrows the reserve file as far as space allows. Failures are harmless. */
     public void refill() {
+        file.discardIfSparse();
         try {
             DiskShares shares = shares();
             long all = freeFor(0, shares);

@@ -10,16 +10,17 @@ import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ballast file {@value #NAME}, filled with zeros. It is truncated when a MANIFEST, a merge or a delete would
- * otherwise run out of space, and regrown later. {@link DiskSpace} decides its length.
+ * The ballast file {@value #NAME}. It is truncated when a MANIFEST, a merge or a delete would otherwise run out of
+ * space, and regrown later. {@link DiskSpace} decides its length.
  *
  * <p>Other processes can use up space that is merely left free. Without room for a MANIFEST and some output, no merge
  * could start and a full store could not be emptied.
  *
- * <p>The contents are irrelevant, so failures are only logged. Thread-safe.
+ * <p>It is never synced, and failures are only logged. Thread-safe.
  */
 public final class Reserve {
 
@@ -28,7 +29,9 @@ public final class Reserve {
     /** The file grows in steps of this size, so that a thread that needs space back is not blocked for long. */
     private static final int PIECE = 64 << 10;
 
-    private static final ByteBuffer ZEROS = ByteBuffer.allocate(PIECE).asReadOnlyBuffer();
+    /** Not zeros, which could not be told from a hole. */
+    private static final ByteBuffer FILLER = ByteBuffer.wrap("#".repeat(PIECE).getBytes(StandardCharsets.US_ASCII))
+            .asReadOnlyBuffer();
 
     /** File systems free only whole blocks. */
     private static final int BLOCK = 4096;
@@ -44,6 +47,9 @@ public final class Reserve {
 
     @GuardedBy("mutex")
     private @Nullable WritableFile file;
+
+    @GuardedBy("mutex")
+    private boolean checked;
 
     /** Whether the file was truncated and has not been fully regrown. */
     volatile boolean lent;
@@ -67,6 +73,30 @@ public final class Reserve {
         } catch (IOException e) {
             new StoreLog(directory.path()).debug("could not determine the length of " + NAME, e);
             return 0;
+        }
+    }
+
+    /**
+     * Deletes the file of an earlier process if it ends in a hole, so that it is allocated again. A power loss can keep
+     * its length without its blocks.
+     */
+    void discardIfSparse() {
+        mutex.lock();
+        try {
+            if (!checked && length > 0) {
+                ByteBuffer last = ByteBuffer.allocate(1);
+                try (ReadableFile left = directory.open(NAME)) {
+                    left.read(last, length - 1);
+                }
+                if (last.get(0) == 0) {
+                    cut(0);
+                }
+            }
+            checked = true;
+        } catch (IOException e) {
+            logger.debug("could not read " + NAME, e);
+        } finally {
+            mutex.unlock();
         }
     }
 
@@ -97,8 +127,7 @@ public final class Reserve {
             if (piece <= 0) {
                 return false;
             }
-            // Write real zeros, because a sparse file would occupy no space.
-            open.write(ZEROS.slice(0, piece), length);
+            open.write(FILLER.slice(0, piece), length);
             length += piece;
             return true;
         } catch (IOException e) {

@@ -9,6 +9,7 @@ import io.stave.engine.common.Failures;
 import io.stave.engine.common.Histogram;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.SegmentSizing;
+import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.NoSpaceException;
@@ -56,6 +57,9 @@ public final class ActiveLog implements AutoCloseable {
     private final CopyOnWriteArrayList<SegmentAppender> unsealed = new CopyOnWriteArrayList<>();
 
     private final Leadership leadership;
+
+    /** Whether the last standalone sync marker could not be written. */
+    volatile boolean markerFailed;
 
     // Leader only.
     private final HintBudget budget = new HintBudget();
@@ -115,7 +119,11 @@ public final class ActiveLog implements AutoCloseable {
         SegmentAppender appender;
         long bytes = (long) group.bytes() + RecordFormat.HEADER_LENGTH;
         try {
-            space.admit(bytes, group.hintBytes(), group.puts() == 0);
+            long listed = ManifestFile.lengthOfDrops(group.dropped().size(), group.dropBytes());
+            space.admit(
+                    bytes,
+                    group.hintBytes() + space.growthForDrops(ManifestEditor.DROP_COPIES * listed),
+                    group.puts() == 0);
             appender = appenderFor(group, bytes);
             appender.reserve(bytes);
             if (!space.isLow()) {
@@ -344,6 +352,7 @@ public final class ActiveLog implements AutoCloseable {
      */
     public void appendSyncMarker() {
         assert leadership.isHeld();
+        markerFailed = false;
         SegmentAppender appender = active;
         int bytes = RecordFormat.SYNC_MARKER_LENGTH;
         ByteBuffer marker = ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -357,11 +366,13 @@ public final class ActiveLog implements AutoCloseable {
         try {
             appender.reserve(bytes);
         } catch (IOException e) {
-            return; // nothing was written, and the next group will carry a marker
+            markerFailed = true;
+            return;
         }
         try {
             appender.store(marker.duplicate(), appender.position());
         } catch (IOException e) {
+            markerFailed = true;
             undoSyncMarker(appender, bytes);
             return;
         }

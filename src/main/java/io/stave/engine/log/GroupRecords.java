@@ -52,7 +52,7 @@ public final class GroupRecords {
     /** Marks a tombstone in {@link #flags}. */
     private static final byte TOMBSTONE = -1;
 
-    /** Marks the tombstone of a key that a drop has made absent before. */
+    /** Marks the tombstone of a key that a drop or its expiry has made absent before. */
     private static final byte PURGE = -2;
 
     /** Marks a record that begins or ends a drop. It has no key, and is not indexed. */
@@ -83,6 +83,7 @@ public final class GroupRecords {
     private int count;
     private int puts;
     private long hintBytes;
+    private long dropBytes;
     private long lastSequence;
     private boolean containsBatch;
     private boolean blob;
@@ -223,6 +224,7 @@ public final class GroupRecords {
         blob |= record.kind == RecordFormat.BLOB;
         dropRecords |= drop;
         hintBytes += drop ? 0 : HintWriter.bytesFor(record.key.length(), record.expires());
+        dropBytes += record.dropped == null ? 0 : record.recordLength();
         lastSequence = sequence;
     }
 
@@ -277,6 +279,7 @@ public final class GroupRecords {
         count = 0;
         puts = 0;
         hintBytes = 0;
+        dropBytes = 0;
         containsBatch = false;
         blob = false;
         dropRecords = false;
@@ -339,6 +342,11 @@ public final class GroupRecords {
     /** The bytes that these records add to their segment's hint. */
     long hintBytes() {
         return hintBytes;
+    }
+
+    /** The total length of the records that begin a drop. */
+    long dropBytes() {
+        return dropBytes;
     }
 
     public long lastSequence() {

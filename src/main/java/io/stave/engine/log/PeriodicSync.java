@@ -171,6 +171,9 @@ public final class PeriodicSync {
         force();
         try {
             appendSyncMarker.run();
+            if (log.markerFailed) {
+                state.compareAndSet(MARKED, WRITTEN); // to try again, or readers would wait for the next write
+            }
         } catch (StaveException e) {
             // Either the store was closed, which seals everything, or it has stopped, which close must report.
         }

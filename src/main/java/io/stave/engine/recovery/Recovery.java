@@ -222,7 +222,7 @@ public final class Recovery {
                 .withDropsOf(plan.drops())
                 .withSequenceCeiling(sequenceCeiling)
                 .withSegmentIdCeiling(manifest.segmentIdCeiling() + ManifestEditor.SEGMENT_ID_BLOCK);
-        install(next);
+        List<String> orphans = installDespite(plan.orphans(), manifest, next);
         boolean deletesRecords = !plan.behindCut().isEmpty()
                 || plan.orphans().stream()
                         .anyMatch(name -> SegmentNames.parse(name).isPresent());
@@ -233,8 +233,28 @@ public final class Recovery {
         for (ListedSegment segment : plan.dropped()) {
             boolean unused = delete(SegmentNames.segment(segment.id())) && delete(HintFile.name(segment.id()));
         }
-        deleteOrphans(plan.orphans());
+        deleteOrphans(orphans);
         return next;
+    }
+
+    /**
+     * Installs {@code next}, and returns the orphans that are left. They go first if there is no room otherwise, as
+     * after a crash in a merge that has filled the disk.
+     */
+    private List<String> installDespite(List<String> orphans, Manifest found, Manifest next) throws IOException {
+        try {
+            install(next);
+            return orphans;
+        } catch (NoSpaceException e) {
+            if (orphans.stream().noneMatch(name -> SegmentNames.parse(name).isPresent())) {
+                throw e;
+            }
+            directory.forceNames(); // the previous MANIFEST may list them
+            MergedFile.write(directory, found, found.segmentIdCeiling());
+            deleteOrphans(orphans);
+            install(next);
+            return List.of();
+        }
     }
 
     /** The marker of an interrupted checkpoint goes last, because it is what explains the other files. */

@@ -44,6 +44,9 @@ public final class ManifestEditor {
     /** Segment ids reserved at a time. */
     public static final long SEGMENT_ID_BLOCK = 64;
 
+    /** An unfinished drop is listed in the MANIFEST, in the {@link MergedFile}, and in the successor of either. */
+    public static final int DROP_COPIES = 3;
+
     private final StoreDirectory directory;
     private final BackgroundErrorHandler errorHandler;
     private final StoreId storeId;
@@ -71,6 +74,10 @@ public final class ManifestEditor {
     private volatile History history;
     private volatile boolean allowsDrops;
 
+    // The total length of the drops that the MANIFEST and the MERGED file list.
+    private volatile long listedDropBytes;
+    private volatile long mergedDropBytes;
+
     /** Whether the current epoch covers sequences skipped by a crash and has not been persisted yet. */
     private volatile boolean epochPending;
 
@@ -97,6 +104,9 @@ public final class ManifestEditor {
         this.sequenceCeiling = manifest.sequenceCeiling();
         this.history = manifest.history();
         this.allowsDrops = manifest.drops() != null;
+        this.listedDropBytes = dropBytes(manifest);
+        Manifest merged = listedDropBytes == 0 ? null : MergedFile.read(directory);
+        this.mergedDropBytes = merged == null ? 0 : dropBytes(merged);
     }
 
     /**
@@ -256,10 +266,7 @@ public final class ManifestEditor {
     public long newOutputId() {
         mutex.lock();
         try {
-            if (!mergedFileChecked && MergedFile.read(directory) == null) {
-                writeMergedFile();
-            }
-            mergedFileChecked = true;
+            ensureMergedFile();
             return newFileId();
         } finally {
             mutex.unlock();
@@ -287,6 +294,19 @@ public final class ManifestEditor {
         return allowsDrops;
     }
 
+    /** Returns the free disk space that the {@link #DROP_COPIES} of these drops still need. Does not wait. */
+    public long bytesToList(Drops unfinished) {
+        long listed = listedDropBytes;
+        // A drop stays listed until its end is sealed.
+        long bytes =
+                Math.max(listed, ManifestFile.lengthOfDrops(unfinished.list().size(), unfinished.bytes()));
+        return DROP_COPIES * bytes - listed - Math.min(bytes, mergedDropBytes);
+    }
+
+    private static long dropBytes(Manifest manifest) {
+        return ManifestFile.lengthOfDrops(manifest.unfinishedDrops().size(), Drops.bytes(manifest.unfinishedDrops()));
+    }
+
     /** Removes an empty segment. */
     public void remove(long id) {
         edit(m -> replace(m, Set.of(id), List.of()));
@@ -301,6 +321,7 @@ public final class ManifestEditor {
     public void merged(Collection<Long> inputs, List<ListedSegment> outputs, Map<Long, Long> forced) {
         mutex.lock();
         try {
+            ensureMergedFile(); // without outputs, nothing else shows that a restored store has merged (I16)
             edit(m -> replace(m.withForced(forced), inputs, outputs));
             writeMergedFile();
         } finally {
@@ -309,10 +330,19 @@ public final class ManifestEditor {
     }
 
     @GuardedBy("mutex")
+    private void ensureMergedFile() {
+        if (!mergedFileChecked && MergedFile.read(directory) == null) {
+            writeMergedFile();
+        }
+        mergedFileChecked = true;
+    }
+
+    @GuardedBy("mutex")
     private void writeMergedFile() {
         errorHandler.check();
         try {
             MergedFile.write(directory, manifest, nextSegmentId - 1);
+            mergedDropBytes = listedDropBytes;
         } catch (IOException | RuntimeException | Error e) {
             // Only a stopped store keeps the outputs of a merge that throws after its commit.
             throw errorHandler.stop(e);
@@ -362,6 +392,7 @@ public final class ManifestEditor {
             sequenceCeiling = next.sequenceCeiling();
             history = next.history();
             allowsDrops = next.drops() != null;
+            listedDropBytes = dropBytes(next);
             epochPending = false;
         } finally {
             mutex.unlock();

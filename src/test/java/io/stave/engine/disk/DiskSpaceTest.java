@@ -21,6 +21,7 @@ import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.io.WritableFile;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.TestSegments;
@@ -68,6 +69,7 @@ class DiskSpaceTest {
                     live,
                     new SegmentSizing(live, MergePolicy.automatic(), segmentLength, 1L << 40),
                     reserve,
+                    () -> 0,
                     refusals::incrementAndGet,
                     new EventDispatcher(Path.of("test"), StoreListener.NONE, EngineSettings.INLINE));
         } catch (IOException e) {
@@ -369,5 +371,19 @@ class DiskSpaceTest {
 
     private static byte[] key(int i) {
         return ("key " + i).getBytes(UTF_8);
+    }
+
+    @Test
+    void reserveThatAPowerLossHasLeftWithoutBlocksIsAllocatedAgain() throws IOException {
+        disk.capacity(8 << 20);
+        try (WritableFile file = disk.create(Reserve.NAME)) {
+            file.extend(MERGE + DELETES);
+        }
+        space(SEGMENT).refill();
+        assertEquals(MERGE + DELETES, disk.used());
+
+        int operations = disk.operations();
+        space(SEGMENT).refill();
+        assertEquals(operations, disk.operations(), "an intact one is kept");
     }
 }

@@ -17,7 +17,6 @@ import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
-import io.stave.engine.model.StoreModel;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.QuietLog;
@@ -268,13 +267,13 @@ class FullDiskTest {
                     attempt(store::merge);
                 }
             }
-            assertEquals(acknowledged, StoreModel.contents(store));
+            assertEquals(acknowledged, Keys.contents(store));
             attempt(store::close);
             assertEquals(List.of(), disk.leaks(), "room " + room);
             SimulatedDirectory after = disk.afterCrash(CrashState.syncedOnly());
             after.capacity(1 << 20);
             try (Stave recovered = open(after)) {
-                assertEquals(acknowledged, StoreModel.contents(recovered), "room " + room);
+                assertEquals(acknowledged, Keys.contents(recovered), "room " + room);
             }
         }
     }
@@ -301,6 +300,24 @@ class FullDiskTest {
             }
             assertTrue(
                     directory.list().size() <= files + 2, () -> directory.log().toString());
+        }
+    }
+
+    @Test
+    void storeOpensWhenTheInputsOfAMergeHoldTheLastSpace() {
+        Options options = Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
+        SimulatedDirectory running = new SimulatedDirectory();
+        SimulatedDirectory killed;
+        try (Stave store = Engine.open(running, options, true)) {
+            store.put(Keys.key(1), new byte[3000]);
+            store.put(Keys.key(1), new byte[1]);
+            store.snapshot(); // keeps the inputs
+            store.merge();
+            killed = running.afterCrash(CrashState.everything());
+        }
+        killed.fillDisk();
+        try (Stave store = Engine.open(killed, options, true)) {
+            assertEquals(1, store.get(Keys.key(1)).length);
         }
     }
 }

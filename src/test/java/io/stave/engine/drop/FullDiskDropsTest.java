@@ -21,6 +21,8 @@ import io.stave.engine.support.TestNanoClock;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A drop and a merge free a full disk, whenever the merge comes. The tombstones alone would not fit. */
 class FullDiskDropsTest extends DropStores {
@@ -144,6 +146,29 @@ class FullDiskDropsTest extends DropStores {
             pause(store);
 
             assertMergeFreesTheDisk(store, kept);
+        }
+    }
+
+    /** Each MANIFEST lists them, so they need several times the space of their records. */
+    @ParameterizedTest
+    @ValueSource(ints = {100, 150, 250, 350})
+    void dropsLeaveRoomForTheManifestOfTheNextOpen(int count) {
+        String prefix = "p".repeat(300);
+        try (Stave store = open(SMALL)) {
+            Batch drops = new Batch();
+            for (int i = 0; i < count; i++) {
+                drops.dropRange(key(prefix, i), key(prefix, i + 1));
+            }
+            if (count > 150) {
+                assertThrows(StoreFullException.class, () -> store.apply(drops));
+            } else {
+                store.apply(drops);
+            }
+            fillDisk(store, "a", 100);
+        }
+        try (Stave store = open(SMALL)) {
+            store.dropPrefix(bytes("a"));
+            assertMergeFreesTheDisk(store, 0);
         }
     }
 }

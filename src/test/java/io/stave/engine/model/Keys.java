@@ -1,9 +1,16 @@
 package io.stave.engine.model;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.stave.Entry;
+import io.stave.StaveReader;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 
 /** The small set of edge-case keys that the models use, and a generator of unique values. */
 public final class Keys {
@@ -60,5 +67,25 @@ public final class Keys {
     /** Abbreviates a value for messages. */
     static String show(byte[] value) {
         return value.length + " bytes " + HexFormat.of().formatHex(Arrays.copyOf(value, Math.min(8, value.length)));
+    }
+
+    /** Reads all of these keys, by their number. */
+    public static Map<Integer, ModelValue> contents(StaveReader store) {
+        Map<Integer, ModelValue> contents = new TreeMap<>();
+        for (int i = 0; i < COUNT; i++) {
+            Entry entry = store.getEntry(key(i));
+            if (entry != null) {
+                Instant expiry = entry.expiry();
+                long millis = expiry == null ? 0 : expiry.toEpochMilli();
+                contents.put(i, new ModelValue(entry.version(), entry.value(), millis));
+                ModelValue lent = store.read(key(i), (value, version) -> {
+                    byte[] copy = new byte[value.remaining()];
+                    value.get(copy);
+                    return new ModelValue(version, copy, millis);
+                });
+                assertEquals(contents.get(i), lent);
+            }
+        }
+        return contents;
     }
 }

@@ -177,4 +177,9 @@ public final class ManifestFile {
             throw new ForceFailedException(name, e);
         }
     }
+
+    /** The length that this many drops add to the file, given the total length of their records. */
+    public static long lengthOfDrops(int count, long recordBytes) {
+        return (long) count * ManifestFormat.DROP_PLACE_LENGTH + recordBytes;
+    }
 }

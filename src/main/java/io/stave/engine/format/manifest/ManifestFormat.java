@@ -67,7 +67,7 @@ final class ManifestFormat {
     private static final int BODY_OFFSET = SECRET_OFFSET + 8 + 8;
     private static final int SEGMENT_LENGTH = 8 + 1 + 1 + 2 + 4 + 8 + 8 + 8 + 8;
     private static final int COMPRESSION_LENGTH = 8 + 8;
-    private static final int DROP_PLACE_LENGTH = 8 + 8;
+    static final int DROP_PLACE_LENGTH = 8 + 8;
     private static final int UNUSED_LENGTH = 4;
     private static final int CHECKSUM_LENGTH = 4;
 

@@ -1,0 +1,70 @@
+package io.stave.engine.repair;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.MergePolicy;
+import io.stave.Options;
+import io.stave.Stave;
+import io.stave.engine.Engine;
+import io.stave.engine.StoreInternals;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.model.Keys;
+import io.stave.engine.model.SimulatedProcess;
+import io.stave.engine.support.GateDirectory;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A store from a checkpoint, in which no segment has its own store id. */
+class RestoredStoreTest {
+
+    private static final Options OPTIONS =
+            Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
+
+    private final SimulatedDirectory disk = new SimulatedDirectory();
+
+    @BeforeEach
+    void restoreOnlyGarbage() {
+        try (Stave source = Engine.open(new SimulatedDirectory(), OPTIONS, true)) {
+            source.put(Keys.key(1), new byte[100]);
+            source.delete(Keys.key(1));
+            StoreInternals.checkpoint(source, disk);
+        }
+    }
+
+    @Test
+    void opensAfterACrashInAMergeWithoutOutputs() {
+        List<SimulatedDirectory> crashes = new ArrayList<>();
+        GateDirectory gate = new GateDirectory(disk);
+        try (Stave store = Engine.open(gate, OPTIONS, true)) {
+            gate.rule((operation, name, position, length) -> crashes.add(disk.afterCrash(CrashState.everything())));
+            store.merge();
+            assertEquals(List.of(), store.stats().segments());
+        }
+        for (SimulatedDirectory crashed : crashes) {
+            try (Stave store = Engine.open(crashed, OPTIONS, true)) {
+                assertNull(store.get(Keys.key(1)));
+            }
+        }
+    }
+
+    @Test
+    void rebuildReportsTheLossOfItsOnlyOwnSegment() throws IOException {
+        String own;
+        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, true)) {
+            store.put(Keys.key(2), new byte[100]);
+            own = store.stats().segments().get(1).fileName();
+        }
+        disk.delete(own);
+        disk.delete(ManifestFile.NAME);
+        Rebuild rebuild = SimulatedRepair.run(disk, new SimulatedDirectory()).rebuild();
+        assertEquals(1, rebuild.missingSegments());
+        assertTrue(rebuild.warnings().toString().contains("segments are missing: " + own), rebuild::toString);
+    }
+}
