@@ -55,7 +55,7 @@ public final class Change {
 
     /**
      * {@return the instant at which the value expires, possibly in the past, or null if it never does} No further
-     * change is reported when it expires.
+     * change is reported when it expires, except for a delete once the file of a blob is removed.
      */
     public @Nullable Instant expiry() {
         return expiry;

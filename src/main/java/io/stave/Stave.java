@@ -906,7 +906,7 @@ public interface Stave extends StaveReader {
     StoreHealth health();
 
     /**
-     * Plans a merge of all segments worth merging. Its only side effect is to detect expired values. The keys of
+     * Plans a merge of all segments worth merging. Its only side effect is to remove expired keys. The keys of
      * unfinished drops count as garbage, unless a snapshot sees them.
      *
      * @return what {@link #merge()} would do now

@@ -49,7 +49,7 @@ public final class Maintenance {
         KeydirLoad load = storage.load;
         Publication publication = storage.publication;
         long sequenceAtOpen = publication.published();
-        this.sweeper = new Sweeper(engine, writes.keydirUpdater, Platform::nanoTime);
+        this.sweeper = new Sweeper(engine, writes.keydirUpdater, writes.queue, Platform::nanoTime);
         this.imageSaver = new ImageSaver(
                 engine,
                 load,

@@ -345,7 +345,7 @@ final class ChangeCursor implements Changes.Cursor {
                     "Only the key of this value is affected. Restore the value from elsewhere and put it again.");
         }
         skipAhead();
-        // No later record will report the expiry, so report it here.
+        // On a full disk, and up to release 0.8, no tombstone follows.
         boolean expired = record.hasExpiry() && newestVersion(record.key()) <= record.sequence();
         return expired && deletes ? deletion(record) : null;
     }
@@ -358,7 +358,8 @@ final class ChangeCursor implements Changes.Cursor {
         try {
             return reads.directory().exists(blob.file());
         } catch (IOException e) {
-            return true;
+            // Not an exception after which the cursor skips the change.
+            throw new StoreIOException("cannot look for " + blob.file() + ": " + FileErrors.describe(e), e);
         }
     }
 }

@@ -56,7 +56,7 @@ final class Tombstones {
         List<KeyBytes> absent = new ArrayList<>(keys.values());
         Location at = new Location();
         while (!absent.isEmpty()) {
-            WriteRequest request = WriteRequest.purge(absent, List.of(), reads);
+            WriteRequest request = WriteRequest.purge(absent, reads);
             long unused = queue.write(request);
             if (request.applied()) {
                 absent.forEach(key -> writtenBytes.addAndGet(RecordFormat.length(key.length(), 0, false)));
@@ -76,7 +76,7 @@ final class Tombstones {
 
     /** Writes the ends of drops whose tombstones are all published. */
     void end(List<Drop> finished) {
-        long unused = queue.write(WriteRequest.purge(List.of(), finished, reads));
+        long unused = queue.write(WriteRequest.end(finished));
         writtenBytes.addAndGet((long) finished.size() * RecordFormat.length(0, Long.BYTES, false));
     }
 }

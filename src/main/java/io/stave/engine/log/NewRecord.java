@@ -33,7 +33,7 @@ public abstract class NewRecord {
     /** The range of a drop that this record begins, or null. */
     public @Nullable Bounds dropped;
 
-    /** Whether this is a tombstone for a key that is absent already, because of a drop. */
+    /** Whether this is a tombstone for a key that is absent already, because of a drop or its expiry. */
     protected boolean purges;
 
     protected NewRecord(int kind, KeyBytes key, Fingerprint fingerprint, @Nullable ByteBuffer value, long expiry) {

@@ -177,7 +177,8 @@ final class SurvivorSelector {
         boolean live = false;
         boolean absent = current == null;
         if (current != null && current.segment == input.handle() && current.offset == entry.offset()) {
-            absent = entry.hasExpiry() && entry.expiry() <= context.now();
+            // A blob is left to the sweeper, since this round may fail after its file is deleted.
+            absent = entry.hasExpiry() && entry.expiry() <= context.now() && (current.flags & Location.BLOB) == 0;
             live = !absent;
             if (absent) { // as in a sweep, so that nothing points into the input once it is deleted
                 context.keydirUpdater().expire(high, low, key, current, entry.sequence());

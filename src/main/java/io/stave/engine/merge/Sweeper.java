@@ -3,6 +3,8 @@ package io.stave.engine.merge;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
+import io.stave.StoreFullException;
+import io.stave.engine.common.KeyBytes;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.hint.HintBatch;
 import io.stave.engine.format.hint.HintVisitor;
@@ -15,6 +17,8 @@ import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.write.KeydirUpdater;
+import io.stave.engine.write.WriteQueue;
+import io.stave.engine.write.WriteRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Removes expired keys from the keydir, so that their records count as garbage and merges can reclaim them. Segments
- * and hints are not modified, so the work is repeated after a crash.
+ * and hints are not modified, so the work is repeated after a crash. Only a key with a blob gets a tombstone: its file
+ * is deleted at once, and its record would be back without it if the clock is set back.
  *
  * <p>There are no per-key timers. Each segment tracks its earliest expiry, and once that passes, its hint is scanned,
  * or the segment itself if it has no hint. The scan also schedules the next sweep, for when another 1/16 of the
@@ -52,6 +57,7 @@ public final class Sweeper {
 
     private final EngineContext store;
     private final KeydirUpdater keydirUpdater;
+    private final WriteQueue queue;
     private final LongSupplier nanos;
 
     private final Mutex sweeping = new Mutex(LockRank.JOB_STEP);
@@ -64,7 +70,8 @@ public final class Sweeper {
     @GuardedBy("sweeping")
     private long unsealedPause;
 
-    public Sweeper(EngineContext store, KeydirUpdater keydirUpdater, LongSupplier nanos) {
+    public Sweeper(EngineContext store, KeydirUpdater keydirUpdater, WriteQueue queue, LongSupplier nanos) {
+        this.queue = queue;
         this.store = store;
         this.keydirUpdater = keydirUpdater;
         this.nanos = nanos;
@@ -214,6 +221,9 @@ public final class Sweeper {
             if (current != null
                     && current.segment == segment.handle()
                     && current.offset == entries.entry(index).offset()) {
+                if ((current.flags & Location.BLOB) != 0 && writeTombstone(key)) {
+                    return;
+                }
                 keydirUpdater.expire(
                         entries.high(index),
                         entries.low(index),
@@ -221,6 +231,22 @@ public final class Sweeper {
                         current,
                         entries.entry(index).sequence());
             }
+        }
+
+        /** Returns false if the disk has no room for it, so that the blob has to go first. */
+        private boolean writeTombstone(KeySlice key) {
+            byte[] bytes = new byte[key.length()];
+            key.copyTo(bytes);
+            WriteRequest request = WriteRequest.purge(List.of(KeyBytes.of(bytes)), store.reads());
+            try {
+                long unused = queue.write(request);
+            } catch (StoreFullException e) {
+                return false;
+            }
+            if (!request.applied()) {
+                earliest = from; // the clock may have been set back meanwhile
+            }
+            return true;
         }
 
         /** The expiry is in the future, so a negative difference means overflow. */

@@ -137,7 +137,7 @@ public final class Write extends NewRecord {
                 kind, Condition.ALWAYS, 0, bytes, new Fingerprint(), value, RecordFormat.NO_EXPIRY, durability);
     }
 
-    /** Creates the tombstone of a key that a drop hides. */
+    /** Creates the tombstone of a key that a drop hides, or that has expired. */
     static Write purge(KeyBytes key, Fingerprint fingerprint) {
         Write tombstone = delete(key, fingerprint, Condition.ALWAYS, 0, Durability.OS);
         tombstone.purges = true;

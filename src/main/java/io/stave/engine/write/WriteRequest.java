@@ -181,10 +181,8 @@ public final class WriteRequest {
         return request;
     }
 
-    /**
-     * Creates a request that writes a tombstone for each key, provided that all are absent, and then ends some drops.
-     */
-    public static WriteRequest purge(List<KeyBytes> keys, List<Drop> ended, ReadPath reads) {
+    /** Creates a request that writes a tombstone for each key, provided that all are absent. */
+    public static WriteRequest purge(List<KeyBytes> keys, ReadPath reads) {
         List<Write> writes = new ArrayList<>();
         List<Write> conditions = new ArrayList<>();
         for (KeyBytes key : keys) {
@@ -192,7 +190,15 @@ public final class WriteRequest {
             writes.add(Write.purge(key, fingerprint));
             conditions.add(Write.unchanged(key, fingerprint, VersionedValue.ABSENT));
         }
-        ended.forEach(drop -> writes.add(Write.end(drop)));
+        return ofPurge(writes, conditions);
+    }
+
+    /** Creates a request that ends these drops. */
+    public static WriteRequest end(List<Drop> drops) {
+        return ofPurge(drops.stream().map(Write::end).toList(), List.of());
+    }
+
+    private static WriteRequest ofPurge(List<Write> writes, List<Write> conditions) {
         int bytes = writes.stream().mapToInt(Write::recordLength).sum();
         WriteRequest request = new WriteRequest(Durability.OS, writes.size(), bytes, writes, conditions, null, null);
         request.isPurge = true;

@@ -11,12 +11,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.BlobReader;
 import io.stave.BlobUpload;
 import io.stave.BlobWriter;
-import io.stave.CorruptionException;
 import io.stave.Keydir;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.WriteOptions;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -24,6 +25,7 @@ import java.nio.channels.Channels;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -75,21 +77,17 @@ class BlobMisuseTest extends BlobStore {
 
     /** The blob file was deleted only because the clock said it had expired. */
     @Test
-    void expiredBlobNeverReadsWrongDataIfClockGoesBack() {
+    void keyOfADeletedBlobStaysAbsentIfTheClockGoesBack() throws IOException {
         store.put(KEY, bytes(1, 3000), WriteOptions.defaults().timeToLive(Duration.ofSeconds(1)));
         clock.advance(1000);
         store.planMerge();
         store.sync();
+        assertEquals(List.of(), blobs());
         clock.advance(-500);
-        crash(CrashState.everything());
-        try {
-            byte[] found = store.get(KEY);
-            if (found != null) {
-                assertArrayEquals(bytes(1, 3000), found);
-            }
-        } catch (CorruptionException e) {
-            assertEquals("no file", e.actual());
-        }
+        crash(CrashState.syncedOnly());
+        assertNull(store.get(KEY));
+        assertEquals(
+                0, StoreInternals.checkpoint(store, new SimulatedDirectory()).blobs());
         store.put(KEY, bytes(2, 3000));
         assertArrayEquals(bytes(2, 3000), store.get(KEY));
     }

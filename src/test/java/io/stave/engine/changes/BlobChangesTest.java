@@ -14,14 +14,18 @@ import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.ReadOnlyStave;
 import io.stave.Stave;
+import io.stave.StoreIOException;
 import io.stave.ValueTooLargeException;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.io.ChildJvm;
+import io.stave.engine.io.Fault;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.SimulatedProcess;
+import io.stave.engine.support.Background;
+import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.QuietLog;
 import io.stave.engine.support.TestClock;
 import java.io.IOException;
@@ -31,10 +35,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a change cursor reports blob changes accurately and never gets stuck on a blob. */
 @ExtendWith(QuietLog.class)
@@ -99,7 +106,7 @@ class BlobChangesTest {
             store.planMerge();
             store.put("last".getBytes(), new byte[1]);
             assertEquals(List.of(), blobFiles());
-            assertEquals(List.of("blob deleted", "last 1"), take(changes));
+            assertEquals(List.of("blob deleted", "blob deleted", "last 1"), take(changes), "its put and its tombstone");
         }
     }
 
@@ -172,6 +179,39 @@ class BlobChangesTest {
                 System.out.println(String.join(", ", calls));
                 Reference.reachabilityFence(occupied);
             }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void failedLookupOfABlobIsAnIoErrorThatSkipsNothing(int lookup) {
+        try (Stave store = Engine.open(disk, options, true);
+                Changes.Cursor changes = store.changes(ALL).after(0)) {
+            store.put(BLOB, new byte[2000]);
+            store.delete(BLOB);
+            disk.failAt(lookup, Fault.EIO.on(Fault.Call.EXISTS));
+            assertThrows(StoreIOException.class, () -> take(changes));
+            assertEquals(List.of("blob deleted"), take(changes));
+        }
+    }
+
+    @Test
+    void readerLearnsOfADeletedBlobAlthoughTheFirstSyncMarkerFails() {
+        GateDirectory gate = new GateDirectory(disk);
+        AtomicBoolean failed = new AtomicBoolean();
+        gate.rule((operation, name, position, length) -> {
+            boolean marker = operation == GateDirectory.FileOp.WRITE
+                    && Thread.currentThread().getName().equals("stave-force");
+            if (marker && !failed.getAndSet(true)) {
+                throw new IOException("EIO");
+            }
+        });
+        try (Stave store = Engine.open(gate, options, false);
+                ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), options, true)) {
+            store.put(BLOB, new byte[2000]);
+            long version = store.delete(BLOB);
+            Background.await(() -> reader.refresh() && reader.version() == version);
+            assertTrue(failed.get());
         }
     }
 }
