@@ -6,6 +6,7 @@ import io.stave.CheckpointReport;
 import io.stave.Stave;
 import io.stave.engine.changes.StoreChanges;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.drop.Purger;
 import io.stave.engine.image.ImageSaver;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.CompactKeydir;
@@ -154,5 +155,9 @@ public final class StoreInternals {
     /** Installs a MANIFEST without syncing the log, as the preparation of the next segment does. */
     public static void installManifest(Stave store) {
         components(store).storage.manifestEditor.noteFollowed();
+    }
+
+    public static Purger purger(Stave store) {
+        return components(store).purger;
     }
 }

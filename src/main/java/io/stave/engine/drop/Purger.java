@@ -2,6 +2,7 @@ package io.stave.engine.drop;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.DiskRoom;
+import io.stave.MergePlan;
 import io.stave.MergePolicy;
 import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
@@ -27,6 +28,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 
 /**
  * Finishes drops, on the {@code stave-drop} worker. A drop can end once every put that it hides is gone from the disk
@@ -130,12 +132,12 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
     }
 
     @Override
-    public Forecast forecast() {
+    public MergePlan plan(Function<Forecast, MergePlan> planner) {
         lock.lock();
         try {
             ensureOpen(); // a close waits for the lock before it frees the keydir
-            return PurgeForecast.of(
-                    reads, context.queries(), context.keydir(), store.settings().dropStepKeys());
+            return planner.apply(PurgeForecast.of(
+                    reads, context.queries(), context.keydir(), store.settings().dropStepKeys()));
         } finally {
             lock.unlock();
         }

@@ -122,9 +122,10 @@ public final class Merger {
     public MergeReport merge(@Nullable Collection<Long> chosen) {
         return reported(false, merged -> {
                     long writtenBefore = drops.writtenBytes();
+                    boolean hadDrops = !store.reads().drops().isEmpty(); // they may end during the merge
                     drops.release();
                     merge(chosen, merged);
-                    if (chosen == null && drops.finish()) {
+                    if (chosen == null && (drops.finish() || hadDrops)) {
                         merge(null, merged); // their homes and tombstones
                     }
                     merged.bytesForDrops = drops.writtenBytes() - writtenBefore;
@@ -230,7 +231,7 @@ public final class Merger {
         }
         awaitKeydir.run();
         sweeper.sweepAll();
-        return inputs.planManual(chosen, drops.forecast());
+        return drops.plan(forecast -> inputs.planManual(chosen, forecast));
     }
 
     private MergePlan plan(@Nullable Collection<Long> chosen) {

@@ -1,7 +1,9 @@
 package io.stave.engine.merge;
 
+import io.stave.MergePlan;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 
 /** What an explicit merge needs from the drops. All methods leave the keys that a snapshot sees. */
 public interface UnfinishedDrops {
@@ -14,8 +16,10 @@ public interface UnfinishedDrops {
      */
     record Forecast(Map<Integer, Long> garbage, Set<Long> homes) {}
 
-    /** Changes nothing. */
-    Forecast forecast();
+    /**
+     * Changes nothing. The purge waits until the planner returns, or keys that it removes meanwhile would count twice.
+     */
+    MergePlan plan(Function<Forecast, MergePlan> planner);
 
     /** Turns the records that they hide into garbage. */
     void release();

@@ -1,5 +1,6 @@
 package io.stave.engine.drop;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -10,6 +11,7 @@ import io.stave.Change;
 import io.stave.Changes;
 import io.stave.ChangesLostException;
 import io.stave.Durability;
+import io.stave.MergePlan;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Snapshot;
@@ -30,7 +32,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -319,6 +323,47 @@ class PurgerTest extends DropStores {
         try (Stave store = Stave.open(path.resolve("copy"), options)) {
             Background.await(
                     () -> store.stats().unfinishedDrops() == 0 && store.stats().keys() == 0);
+        }
+    }
+
+    /** The plan subtracts the forecast from the live bytes of each segment. */
+    @Test
+    void liveBytesStayUntilAForecastHasBecomeAPlan() throws Exception {
+        try (Stave store = open()) {
+            fill(store, "a", 100, 100);
+            store.dropPrefix(bytes("a"));
+            MergePlan plan = store.planMerge();
+            long live = store.stats().space().liveBytes();
+            List<Background<?>> purges = new ArrayList<>();
+            StoreInternals.purger(store).plan(forecast -> {
+                purges.add(Background.start(() -> purge(store)).awaitWaitingIn(Purger.class));
+                assertEquals(live, store.stats().space().liveBytes());
+                return plan;
+            });
+            purges.get(0).join();
+            assertEquals(0, store.stats().space().liveBytes());
+        }
+    }
+
+    @Test
+    void mergeIncludesTheHomeOfADropThatEndsMeanwhile() {
+        GateDirectory gate = new GateDirectory(disk);
+        try (Stave store = open(gate, OPTIONS)) {
+            fill(store, "a", 200, 100);
+            store.dropPrefix(bytes("a"));
+            fill(store, "b", 10, 100);
+            fill(store, "b", 10, 100);
+            String input = store.stats().segments().get(0).fileName();
+            AtomicBoolean ended = new AtomicBoolean();
+            gate.rule((operation, name, position, length) -> {
+                if (operation == GateDirectory.FileOp.DELETE && name.equals(input)) {
+                    assertEquals(1, store.peekStats().unfinishedDrops());
+                    ended.set(assertDoesNotThrow(Background.run(StoreInternals.purger(store)::finish)::join));
+                }
+            });
+            store.merge();
+            assertTrue(ended.get());
+            assertEquals(0, store.stats().space().deadBytes());
         }
     }
 }
