@@ -6,11 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.CheckpointFile;
 import io.stave.CheckpointOptions;
 import io.stave.CheckpointReport;
-import io.stave.Options;
 import io.stave.ReadOnlyStave;
 import io.stave.StoreClosedException;
 import io.stave.StoreIOException;
-import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.backup.SimulatedRestore;
 import io.stave.engine.io.CrashState;
@@ -96,8 +94,7 @@ final class Backups {
 
     private Observation read(String name, SimulatedDirectory files) {
         run.log("read " + name);
-        Options options = Options.defaults().clock(Platform::now);
-        try (ReadOnlyStave copy = ReadOnlyEngine.open(run.host.access(files), options, run.host.settings())) {
+        try (ReadOnlyStave copy = run.host.openReadOnly(files)) {
             return run.reads.all(name, copy);
         }
     }
@@ -129,7 +126,9 @@ final class Backups {
             byte[] content = Disks.read(files, file.name());
             assertEquals(file.length(), content.length, file.name());
             byte[] uploaded = bucket.computeIfAbsent(file.identity(), identity -> content);
-            assertEquals(trimmed(uploaded), trimmed(content), () -> "two " + file.name() + " share an identity");
+            assertTrue(
+                    trimmed(uploaded).equals(trimmed(content)) || run.repairs.hasDamagedCache(file.name()),
+                    () -> "two " + file.name() + " share an identity");
             if (file.name().endsWith(".seg") || file.name().endsWith(".blob")) {
                 assertEquals(
                         identities.computeIfAbsent(List.of(file.name(), trimmed(content)), same -> file.identity()),

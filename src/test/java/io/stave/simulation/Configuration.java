@@ -86,24 +86,29 @@ record Configuration(
                 MergePolicy.automatic(),
                 MergePolicy.automatic().deadRatio(0.1).smallSegments(2),
                 MergePolicy.automatic().deadBytes(16 << 10).bytesPerSecond(1 << 20));
-        return Options.defaults()
+        return plainOptions()
                 .durability(durability(dice))
-                .segmentLength(dice.of(4 << 10, 4 << 10, 16 << 10, 64 << 10))
+                .segmentLength(dice.of(4 << 10, 4 << 10, 16 << 10, dice.of(64 << 10, 256 << 10)))
                 .compression(content == Content.COMPRESSIBLE && dice.oneIn(2) ? Compression.ZSTD : Compression.NONE)
                 .mergePolicy(policy)
                 .asyncBytes(64 << 10)
-                .snapshotBytes(dice.oneIn(4) ? 64 << 10 : 64 << 20)
+                .snapshotBytes(dice.oneIn(2) ? 64 << 10 : 64 << 20)
                 .blobThreshold(dice.oneIn(3) ? 512 : 32 << 10)
                 .blobChunkLength(512)
                 .uploadLifetime(Duration.ofDays(10_000))
                 .keepChanges(Duration.ofDays(keepsChanges ? 1_000 : 0));
     }
 
+    /** The options of a process that only inspects the store. */
+    static Options plainOptions() {
+        return Options.defaults().clock(Platform::now);
+    }
+
     static String describe(Options options, EngineSettings settings) {
         IndexSettings index = settings.index();
         return String.format(
                 "%s, segments of %d, blobs above %d, %s, %s merges, image from %d keys, drop steps of %d,"
-                        + " index of %d, bulk fill %b, view %b",
+                        + " index of %d, bulk fill %b, view %b, dead ranges %b, locations %b",
                 options.durability(),
                 options.segmentLength(),
                 options.blobThreshold(),
@@ -113,7 +118,9 @@ record Configuration(
                 settings.dropStepKeys(),
                 index.memory().limit(),
                 index.fillMisses() < Integer.MAX_VALUE,
-                index.viewSeeks() < Integer.MAX_VALUE);
+                index.viewSeeks() < Integer.MAX_VALUE,
+                index.deadEntries() < Integer.MAX_VALUE,
+                index.locations());
     }
 
     static Durability durability(Dice dice) {
@@ -126,8 +133,10 @@ record Configuration(
                 new IndexMemory(dice.of(0, 16 << 10, 64 << 20, 64 << 20)),
                 dice.of(4, 64),
                 Platform::nanoTime,
-                dice.of(16, 16, Integer.MAX_VALUE),
-                dice.of(16, Integer.MAX_VALUE));
+                dice.of(3, 3, 16, Integer.MAX_VALUE),
+                dice.of(16, Integer.MAX_VALUE),
+                dice.of(2, 32, Integer.MAX_VALUE),
+                !dice.oneIn(4));
         long imageKeys = savesImage && !dice.oneIn(8) ? 2 : EngineSettings.DEFAULT.imageKeys();
         return new EngineSettings(scheduler, imageKeys, NanoClock.SYSTEM, index, dice.of(2, 16, 2048));
     }

@@ -20,6 +20,9 @@ final class Costs {
     private static final int SCANS = 100;
     private static final int MAX_ROUNDS = 6;
 
+    /** The bulk fill counts misses in this many parts of the store. Scans that fill a leaf read too. */
+    private static final int FILL_DEMANDS = 17;
+
     private Costs() {}
 
     /** A segment without a hint may have to be sorted first. */
@@ -75,9 +78,18 @@ final class Costs {
                 && index.memory().limit() > 1 << 20
                 && run.configuration.expiringPercent() == 0;
         // Each fill may take only a multiple of the time that the scans have lost.
-        for (int round = 1; scan(run, dice) >= SCANS / 4 && indexes && run.host.isUndisturbed(); round++) {
+        int misses = 0;
+        for (int round = 1; ; round++) {
+            int more = scan(run, dice);
+            if (more < SCANS / 4 || !indexes || !run.host.isUndisturbed()) {
+                return;
+            }
             assertTrue(round < MAX_ROUNDS, "scans keep missing the range index");
             run.idle(Duration.ofSeconds(1));
+            misses += more;
+            assertTrue(
+                    misses <= 2 * FILL_DEMANDS * index.fillMisses() || run.hasReached(Milestone.BULK_FILL),
+                    "scans keep missing the range index, and start no bulk fill");
         }
     }
 

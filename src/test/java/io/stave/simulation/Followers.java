@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Change;
 import io.stave.Changes;
 import io.stave.ChangesLostException;
+import io.stave.CorruptionException;
 import io.stave.Entry;
 import io.stave.ReadView;
 import io.stave.Snapshot;
@@ -125,6 +126,18 @@ final class Followers {
                 pause();
                 token = null;
                 return false;
+            } catch (CorruptionException e) {
+                // A writer that has stopped appends no sync marker, so its readers cannot learn why a blob is gone.
+                if (!usesReader || !run.host.needsRestart()) {
+                    run.host.excuse(e);
+                }
+                pause();
+                token = null; // the cursor has skipped that change
+                return false;
+            } finally {
+                if (run.host.needsRestart()) {
+                    run.host.tokensMayBeStale();
+                }
             }
         }
 

@@ -48,6 +48,10 @@ final class Hardware {
         scheduler.switchPoint();
     }
 
+    void writeMapping() {
+        run.reach(Milestone.MAPPED_APPEND);
+    }
+
     void readColdPage() {
         countRead();
         scheduler.sleep(COLD_READ_NANOS);

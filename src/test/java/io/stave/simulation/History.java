@@ -110,14 +110,18 @@ final class History {
         return commits.tailMap(version, false).values();
     }
 
-    /** Whether a drop after this version covers a key that the store had at that version. */
-    boolean hasDroppedKeysOf(long version) {
-        Value[] state = since(version).get(0);
+    /**
+     * Whether a drop after this version covers a key that the store had at any time from {@code oldest} to that
+     * version. The store does not track which of several snapshots sees a key.
+     */
+    boolean hasDroppedKeysOf(long oldest, long version) {
+        List<Value[]> states =
+                since(oldest).subList(0, since(oldest).size() - since(version).size() + 1);
         return after(version).stream()
                 .flatMap(commit -> commit.effects.stream())
                 .filter(Effect.Drop.class::isInstance)
                 .flatMapToInt(drop -> IntStream.range(drop.first(), drop.end()))
-                .anyMatch(key -> state[key] != null);
+                .anyMatch(key -> states.stream().anyMatch(state -> state[key] != null));
     }
 
     /** The version up to which no crash may lose a write. */

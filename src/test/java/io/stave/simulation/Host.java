@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.stave.CorruptionException;
 import io.stave.MergeReport;
 import io.stave.Options;
+import io.stave.ReadOnlyStave;
 import io.stave.SnapshotOverflowException;
 import io.stave.Stats;
 import io.stave.Stave;
@@ -17,6 +18,7 @@ import io.stave.StoreIOException;
 import io.stave.StoreListener;
 import io.stave.TransactionConflictException;
 import io.stave.engine.Engine;
+import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.Scheduler;
@@ -24,7 +26,8 @@ import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.Fault.Call;
 import io.stave.engine.io.SimulatedDirectory;
-import io.stave.engine.lock.Platform;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -85,6 +88,11 @@ final class Host implements StoreListener {
         return disruptions;
     }
 
+    /** Records that a crash has lost writes or an epoch, on which the token of a follower may depend. */
+    void tokensMayBeStale() {
+        disruptions++;
+    }
+
     /** The files as they are now, without faults and without a limit on space. */
     SimulatedDirectory copy() {
         SimulatedDirectory copy = disk.afterCrash(CrashState.everything());
@@ -98,6 +106,17 @@ final class Host implements StoreListener {
 
     ProcessDirectory access(SimulatedDirectory directory) {
         return new ProcessDirectory(directory, run.hardware);
+    }
+
+    /** Opens other files than the store's own in a process of their own. */
+    ReadOnlyStave openReadOnly(SimulatedDirectory files) {
+        return ReadOnlyEngine.open(access(files), Configuration.plainOptions(), settings);
+    }
+
+    /** The same, with a clock by which no value has expired. */
+    ReadOnlyStave openBeforeAnyExpiry(SimulatedDirectory files) {
+        return ReadOnlyEngine.open(
+                access(files), Options.defaults().clock(InstantSource.fixed(Instant.EPOCH)), settings);
     }
 
     // ---- faults
@@ -195,9 +214,10 @@ final class Host implements StoreListener {
         stopped |= e instanceof StoreFailedException;
     }
 
-    /** The blob of an expired value is deleted before its record, which is back if the clock is set back. */
+    /** The record of an expired blob is back with the clock, if its tombstone had no room or was damaged. */
     private boolean isBlobOfLapsedValue(StaveException e) {
         return run.history.latestMillis() > 0
+                && (!isSpaceAmple() || run.includes(Operation.CROWDED_DISK) || run.hasReached(Milestone.REPAIRED))
                 && run.configuration.expiringPercent() > 0
                 && e.getMessage().matches(".*\\.blob( is missing|: no such file).*");
     }
@@ -337,7 +357,7 @@ final class Host implements StoreListener {
     /** Opens the store, which may crash or fail again, and learns which writes have survived. */
     void open(Dice dice) {
         if (settings == EngineSettings.DEFAULT || dice.oneIn(3)) {
-            options = run.configuration.options(dice).clock(Platform::now).listener(this);
+            options = run.configuration.options(dice).listener(this);
             settings = run.configuration.settings(dice, timer);
         }
         if (run.includes(Operation.CLOCK_JUMP) && dice.oneIn(2)) {
@@ -364,6 +384,7 @@ final class Host implements StoreListener {
             }
         }
         inDoubt.clear();
+        disruptions += crowded ? 1 : 0;
         crowded &= disk.used() + disk.free() < run.configuration.volumeBytes();
     }
 

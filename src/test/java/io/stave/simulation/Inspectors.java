@@ -3,13 +3,18 @@ package io.stave.simulation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.ReadOnlyStave;
+import io.stave.Stave;
+import io.stave.StoredRecord;
 import io.stave.cli.CommandResult;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.Background;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -62,8 +67,30 @@ final class Inspectors {
         String info = CommandResult.of("info", directory, "--json").out();
         assertEquals(keys, numbers(info, "keys").get(0), "the keys in 'stave info'");
         String hints = CommandResult.of("hint", "show", directory, "--json").out();
-        long live = numbers(hints, "live").stream().mapToLong(Long::longValue).sum();
-        assertTrue(live <= numbers(info, "live").get(0), () -> "'hint show' finds " + live + " live bytes: " + info);
+        Map<Long, Long> live = liveBytesBySegment();
+        assertEquals(
+                live.values().stream().mapToLong(Long::longValue).sum(),
+                numbers(info, "live").get(0),
+                "the live bytes in 'stave info'");
+        for (String hint : hints.split("\"segment\"")) {
+            for (long shown : numbers(hint, "liveBytes")) { // none for a segment that the MANIFEST does not list
+                long id = numbers(hint, "id").get(0);
+                assertEquals(live.getOrDefault(id, 0L), shown, () -> "the live bytes in 'hint show' " + id);
+            }
+        }
+    }
+
+    /** {@link Promises#readOnlyReports} compares this walk with the model. */
+    private Map<Long, Long> liveBytesBySegment() {
+        Map<Long, Long> live = new HashMap<>();
+        try (ReadOnlyStave store = Stave.openReadOnly(directory)) {
+            store.walk(record -> {
+                if (record.fate() == StoredRecord.Fate.LIVE) {
+                    live.merge(record.segmentId(), (long) record.length(), Long::sum);
+                }
+            });
+        }
+        return live;
     }
 
     private static List<Long> numbers(String json, String field) {

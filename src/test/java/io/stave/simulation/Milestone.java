@@ -15,6 +15,7 @@ enum Milestone {
     PARALLEL_READS("stave-read"),
     PARALLEL_RECOVERY("stave-recover"),
     ASYNCHRONOUS_CHECKPOINT("stave-checkpoint"),
+    MAPPED_APPEND,
     OPENED_FROM_IMAGE,
     TORN_TAIL,
     UNSYNCED_WRITE_LOST,
@@ -37,6 +38,7 @@ enum Milestone {
     CHECKPOINT_UPDATED,
     FORKED,
     DAMAGE_DETECTED,
+    REPAIRED,
     MANIFEST_REBUILT,
     REPAIR_LOST_KEYS,
     COMMANDS_RAN;

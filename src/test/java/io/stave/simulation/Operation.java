@@ -77,6 +77,9 @@ enum Operation {
     static final List<Operation> INSPECTIONS =
             List.of(COUNT, POLL_SIZE, FOLLOW, READ_ONLY_REPORTS, COMMANDS, MERGE, CHECKPOINT, REPAIR, READ_ALL);
 
+    /** These return before the store has finished what they start. */
+    static final List<Operation> LEAVE_WORK = List.of(LOAD, DROP, MERGE_SOME);
+
     /** The share of the runs that include it. */
     final int percentOfRuns;
 

@@ -201,6 +201,12 @@ final class ProcessDirectory implements StoreDirectory {
         }
 
         @Override
+        public void overwrite(ByteBuffer source, long position) throws IOException {
+            hardware.writeMapping();
+            write(source, position);
+        }
+
+        @Override
         public void extend(long length) throws IOException {
             enter(Call.EXTEND, name(), length);
             file.extend(length);

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.MergePlan;
 import io.stave.MergePolicy;
-import io.stave.Options;
 import io.stave.ReadOnlyStave;
 import io.stave.SegmentStats;
 import io.stave.Stats;
@@ -17,7 +16,6 @@ import io.stave.StoreHealth;
 import io.stave.StoredRecord;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.io.SimulatedDirectory;
-import io.stave.engine.lock.Platform;
 import io.stave.simulation.KeyUniverse.Span;
 import java.time.Duration;
 import java.util.List;
@@ -98,13 +96,16 @@ final class Promises {
         Stave store = run.store();
         Stats before = store.stats();
         MergePlan plan = store.planMerge();
+        long purgedMeanwhile =
+                store.stats().space().diskBytes() - before.space().diskBytes();
         Writes.make(run, dice, writes -> store.merge());
         Stats after = store.stats();
         if (!isUnhindered() || run.configuration.expiringPercent() > 0) {
             return;
         }
         long overhead = (long) SEGMENT_OVERHEAD * (before.segments().size() + 1);
-        boolean dropsWait = views().anyMatch(run.history::hasDroppedKeysOf);
+        long oldestView = views().min().orElse(0);
+        boolean dropsWait = views().anyMatch(version -> run.history.hasDroppedKeysOf(oldestView, version));
         long delayed = dropsWait ? 5 * longestSegment(after) + after.space().liveBytes() / 4 : 0;
         assertTrue(dropsWait || after.unfinishedDrops() == 0, "a merge has left a drop unfinished");
         long garbage = after.space().deadBytes();
@@ -121,6 +122,7 @@ final class Promises {
                     - after.space().liveBytes()
                     - garbage;
             long tolerance = overhead
+                    + Math.max(0, purgedMeanwhile)
                     + before.space().tombstoneBytes()
                     + plan.inputs().stream()
                             .mapToLong(SegmentStats::tombstoneBytes)
@@ -140,7 +142,7 @@ final class Promises {
         if (run.configuration.volumeBytes() == Configuration.LARGE_VOLUME) {
             return;
         }
-        closeViews(dice);
+        endFaultsAndViews(dice);
         run.reader.close();
         Write[] last = new Write[1];
         int keys = run.keys.count();
@@ -161,17 +163,23 @@ final class Promises {
                 : () -> deleteOneByOne(most, dice, last);
         remove.run();
         run.idle(Duration.ofMillis(dice.upTo(100_000)));
-        run.log("merge");
-        assertDoesNotThrow(() -> run.store().merge(), "the way out of a full disk");
+        mergeFullDisk();
         if (last[0].failure != null) {
             remove.run();
             assertNull(last[0].failure, "the way out of a full disk");
-            assertDoesNotThrow(() -> run.store().merge(), "the way out of a full disk");
+            mergeFullDisk();
         }
         run.idle(Duration.ofSeconds(5));
         Writes.make(run, dice, writes -> last[0] = writes.putOne(run.workload.put(0, new byte[100], Value.NO_EXPIRY)));
         assertNull(last[0].failure, "a put after the disk was emptied");
         run.reach(Milestone.FULL_DISK_EMPTIED);
+    }
+
+    private void mergeFullDisk() {
+        run.log("merge");
+        assertDoesNotThrow(
+                () -> run.store().merge(),
+                () -> "the way out of a full disk, with " + run.store().stats().segments());
     }
 
     private void deleteOneByOne(Span span, Dice dice, Write[] last) {
@@ -190,7 +198,7 @@ final class Promises {
 
     // ---- once the faults have stopped
 
-    private void closeViews(Dice dice) {
+    private void endFaultsAndViews(Dice dice) {
         run.host.heal();
         run.host.restartIfNeeded(dice);
         run.views.closeAll();
@@ -201,7 +209,7 @@ final class Promises {
 
     /** Left alone, a store makes everything durable, finishes its work, and agrees with the model. */
     void settle(Dice dice) {
-        closeViews(dice);
+        endFaultsAndViews(dice);
         run.idle(Duration.ofSeconds(10));
         for (int i = 0; i < 20 && run.store().stats().unfinishedDrops() > 0; i++) {
             run.idle(Duration.ofSeconds(10));
@@ -262,8 +270,7 @@ final class Promises {
     void readOnlyReports(Dice dice) {
         makeDurable();
         long from = run.millis();
-        Options options = Options.defaults().clock(Platform::now);
-        try (ReadOnlyStave copy = ReadOnlyEngine.open(run.host.access(run.host.copy()), options, run.host.settings())) {
+        try (ReadOnlyStave copy = run.host.openReadOnly(run.host.copy())) {
             Observation seen = new Observation("the reports of a read-only copy");
             run.log(seen.toString());
             Stats stats = ((ReadOnlyEngine) copy).visibleStats();

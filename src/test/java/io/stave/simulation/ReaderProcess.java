@@ -3,10 +3,8 @@ package io.stave.simulation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.Options;
 import io.stave.ReadOnlyStave;
 import io.stave.engine.ReadOnlyEngine;
-import io.stave.engine.lock.Platform;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -29,7 +27,7 @@ final class ReaderProcess {
         if (reader == null) {
             process = run.host.newProcess();
             run.log("open a reader");
-            reader = ReadOnlyEngine.open(process, Options.defaults().clock(Platform::now), run.host.settings());
+            reader = ReadOnlyEngine.open(process, Configuration.plainOptions(), run.host.settings());
             version = 0;
         }
         return reader;

@@ -7,16 +7,18 @@ import io.stave.CorruptionException;
 import io.stave.Entry;
 import io.stave.MergePolicy;
 import io.stave.Options;
+import io.stave.ReadOnlyStave;
 import io.stave.Stave;
 import io.stave.StoreIOException;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
+import io.stave.engine.format.hint.BadHintException;
+import io.stave.engine.format.hint.OldHints;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
-import io.stave.engine.lock.Platform;
 import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.KeyRecord;
 import io.stave.engine.repair.RepairPlan;
@@ -29,6 +31,7 @@ import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -42,6 +45,7 @@ final class Repairs {
     private static final List<String> CACHES = List.of(".hint", ".table", "SUMMARY", "BACKLOG", "STATS", "MERGED");
 
     private final Simulation run;
+    private final Set<String> damagedCaches = new HashSet<>();
 
     Repairs(Simulation run) {
         this.run = run;
@@ -63,14 +67,31 @@ final class Repairs {
             if (dice.oneIn(2)) {
                 run.log("delete *" + kind);
                 names.forEach(name -> Disks.delete(disk, name));
+            } else if (kind.equals(".hint") && run.host.isSpaceAmple() && dice.oneIn(2)) {
+                names.stream().filter(name -> dice.oneIn(2)).forEach(name -> downgrade(disk, name));
             } else if (!names.isEmpty()) {
                 String name = dice.among(names);
+                damagedCaches.add(name);
                 flip(disk, name, Disks.read(disk, name).length, dice);
             }
         }
         run.host.open(dice);
         run.check(store -> run.reads.all("the store", store));
         run.promises.countsAgree(dice);
+    }
+
+    private void downgrade(SimulatedDirectory disk, String hint) {
+        try {
+            OldHints.replace(disk, hint);
+            run.log("rewrite " + hint + " in the first format");
+        } catch (IOException | BadHintException e) {
+            Disks.delete(disk, hint); // it was damaged
+        }
+    }
+
+    /** Whether a cache with this name was ever damaged, which a checkpoint need not notice. */
+    boolean hasDamagedCache(String name) {
+        return damagedCaches.contains(name);
     }
 
     /** Prefers the ends, where headers and the newest records are. */
@@ -143,7 +164,10 @@ final class Repairs {
 
     /** Damages the data or the MANIFEST, repairs the store, and continues with what is left. */
     void damageAndRepair(Dice dice) {
-        if (!quiesce(dice.oneIn(3))) {
+        if (dice.oneIn(2)) {
+            dice.among(Operation.LEAVE_WORK).run(run, dice);
+        }
+        if (!quiesce(dice.oneIn(4))) {
             return;
         }
         if (dice.oneIn(3)) {
@@ -158,15 +182,35 @@ final class Repairs {
         }
         RepairPlan plan = repair(files);
         plans.add(plan);
-        Options options = Options.defaults().clock(Platform::now).mergePolicy(MergePolicy.manual());
+        Options options = Configuration.plainOptions().mergePolicy(MergePolicy.manual());
         Value[] state;
         try (Stave repaired = Engine.open(run.host.access(files), options, run.host.settings())) {
             plan.losses().blobs().forEach(put -> repaired.delete(put.key(), put.version(), WriteOptions.defaults()));
             state = compare(repaired, plans);
         }
+        addExpired(files, state);
         run.history.restart(state);
         run.host.replaceDisk(files);
         run.host.open(dice);
+    }
+
+    /** An older value that is back may have expired, and then shows only once the clock is set back. */
+    private void addExpired(SimulatedDirectory files, Value[] state) {
+        if (run.configuration.expiringPercent() == 0) {
+            return;
+        }
+        try (ReadOnlyStave copy = run.host.openBeforeAnyExpiry(files)) {
+            for (int key = 0; key < state.length; key++) {
+                try {
+                    Entry entry = copy.getEntry(run.keys.key(key));
+                    if (entry != null && Value.of(entry).isExpiredAt(run.millis())) {
+                        state[key] = Value.of(entry);
+                    }
+                } catch (StoreIOException e) {
+                    run.trace(e::toString); // its blob is gone
+                }
+            }
+        }
     }
 
     private void damage(SimulatedDirectory files, Dice dice) {
@@ -243,6 +287,7 @@ final class Repairs {
                             ? ""
                             : ", rebuilt: " + plan.rebuild().leftovers()
                                     + plan.rebuild().warnings()));
+            run.reach(Milestone.REPAIRED);
             run.reachIf(plan.rebuild() != null, Milestone.MANIFEST_REBUILT);
             run.reachIf(plan.losses().keys() > 0, Milestone.REPAIR_LOST_KEYS);
             return plan;
@@ -267,7 +312,13 @@ final class Repairs {
             try {
                 entry = repaired.getEntry(run.keys.key(key));
             } catch (CorruptionException e) {
-                run.host.excuse(e);
+                // A truncated write may have replaced a blob, whose record is back without it.
+                if (repaired.recoveryReport().cuts().isEmpty()) {
+                    run.host.excuse(e);
+                }
+                repaired.delete(run.keys.key(key));
+                state[key] = null;
+                changed++;
                 continue;
             }
             Observation seen = new Observation("after a repair that does not report it");
@@ -282,16 +333,22 @@ final class Repairs {
             }
             assertTrue(entry == null || run.workload.wasWritten(key, entry.value()), "a value that was never written");
             changed++;
-            state[key] = entry == null
-                    ? null
-                    : new Value(entry.value(), Value.expiry(entry.expiry()), entry.version(), entry.version());
+            state[key] = entry == null ? null : Value.of(entry);
         }
-        assertTrue(plans.get(0).losses().keys() <= changed, "intact keys are reported as lost");
+        // A key whose tombstone or drop is lost too seems to have had a value.
+        long deleted = (dropsLost
+                        ? named.stream()
+                        : plans.get(0).losses().blobs().stream().map(put -> run.keys.indexOf(put.key())))
+                .filter(key -> run.history.current()[key] == null)
+                .count();
+        assertTrue(plans.get(0).losses().keys() <= changed + deleted, "intact keys are reported as lost");
         return state;
     }
 
     private static boolean hasUnnamedLoss(RepairPlan plan) {
         return (plan.rebuild() != null && plan.rebuild().missingSegments() > 0)
+                || (plan.rebuild() != null
+                        && plan.rebuild().warnings().toString().contains("no record of"))
                 || plan.damages().stream()
                         .anyMatch(damage -> damage.cut() != null
                                 || (damage.records() == null && !damage.lost().isEmpty()));

@@ -14,6 +14,8 @@ import java.util.stream.Collectors;
  */
 record Scenario(long seed, Configuration configuration, Set<Operation> operations, List<Step> steps, boolean whole) {
 
+    private static final int FOCUSED_OPERATIONS = 4;
+
     /** A step draws its arguments from its own seed, so it stays valid whichever others are removed. */
     record Step(int index, Operation operation, long seed) {}
 
@@ -29,6 +31,13 @@ record Scenario(long seed, Configuration configuration, Set<Operation> operation
                 weighted.addAll(Collections.nCopies(operation.weight * choices.of(1, 1, 1, 4), operation));
             }
         }
+        // Most faults are where two features meet, so in half of the runs a few operations are far more frequent.
+        int focusWeight = weighted.size() / FOCUSED_OPERATIONS;
+        for (int i = choices.of(0, FOCUSED_OPERATIONS); i > 0; i--) {
+            Operation operation = choices.of(Operation.values());
+            operations.add(operation);
+            weighted.addAll(Collections.nCopies(Math.min(focusWeight, 16 * operation.weight), operation));
+        }
         List<Operation> inspections =
                 List.of(choices.among(Operation.INSPECTIONS), choices.among(Operation.INSPECTIONS));
         List<Step> steps = new ArrayList<>();
@@ -37,8 +46,22 @@ record Scenario(long seed, Configuration configuration, Set<Operation> operation
             boolean inspects = Operation.EVENTS.contains(last) && dice.oneIn(3);
             last = dice.among(inspects ? inspections : weighted);
             steps.add(new Step(steps.size(), last, dice.seed()));
+            if (dice.oneIn(last == Operation.CHECKPOINT ? 4 : 40)) {
+                repeat(steps, dice);
+            }
         }
         return new Scenario(seed, configuration, operations, steps, true);
+    }
+
+    /** Repeats the last steps with other values, as a program does that retries its work or restarts from a backup. */
+    private static void repeat(List<Step> steps, Dice dice) {
+        List<Step> work = new ArrayList<>(steps.subList(Math.max(0, steps.size() - dice.upTo(8)), steps.size()));
+        if (dice.oneIn(2)) {
+            work.add(0, new Step(0, dice.of(Operation.REOPEN, Operation.FORK), dice.seed()));
+        }
+        for (int i = 0; i < 2; i++) {
+            work.forEach(step -> steps.add(new Step(steps.size(), step.operation, step.seed)));
+        }
     }
 
     static Scenario parse(String text) {

@@ -82,13 +82,13 @@ final class Simulation {
 
     private void execute(LoggedBugs bugs) {
         try {
-            step(scenario.seed(), host::open, bugs);
+            step(-1, scenario.seed(), host::open, bugs);
             for (Scenario.Step step : scenario.steps()) {
                 log.add("#" + step.index() + " " + step.operation());
-                step(step.seed(), dice -> step.operation().run(this, dice), bugs);
+                step(step.index(), step.seed(), dice -> step.operation().run(this, dice), bugs);
             }
             log.add("at the end");
-            step(~scenario.seed(), promises::atTheEnd, bugs);
+            step(-2, ~scenario.seed(), promises::atTheEnd, bugs);
         } catch (RuntimeException | Error e) {
             scheduler.fail(bugs.first() == null ? e : bugs.first());
         } finally {
@@ -96,9 +96,10 @@ final class Simulation {
         }
     }
 
-    private void step(long seed, Consumer<Dice> action, LoggedBugs bugs) {
+    private void step(int index, long seed, Consumer<Dice> action, LoggedBugs bugs) {
         Dice dice = new Dice(seed);
-        scheduler.beginStep(dice.seed());
+        scheduler.beginStep(dice.seed() + index);
+        workload.beginStep(index);
         tolerating(() -> action.accept(dice));
         backups.collect();
         host.restartIfNeeded(dice);
@@ -141,6 +142,11 @@ final class Simulation {
 
     void reach(Milestone milestone) {
         reached.add(milestone);
+    }
+
+    boolean hasReached(Milestone milestone) {
+        Milestone.ofThreads(scheduler.threadNames()).forEach(this::reach);
+        return reached.contains(milestone);
     }
 
     void reachIf(boolean condition, Milestone milestone) {

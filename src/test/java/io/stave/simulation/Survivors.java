@@ -1,14 +1,10 @@
 package io.stave.simulation;
 
-import io.stave.Options;
 import io.stave.ReadOnlyStave;
 import io.stave.StoreIOException;
-import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.simulation.Observation.Found;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -44,15 +40,15 @@ final class Survivors {
             }
             return;
         }
-        // Before any expiry, so that a write counts even if its value has expired since.
-        Options options = Options.defaults().clock(InstantSource.fixed(Instant.EPOCH));
-        try (ReadOnlyStave copy = ReadOnlyEngine.open(run.host.access(files), options, run.host.settings())) {
+        // A write counts even if its value has expired since.
+        try (ReadOnlyStave copy = run.host.openBeforeAnyExpiry(files)) {
             long version = Math.max(copy.version(), history.durable());
             run.log("the writes up to v" + version + " have survived");
             if (history.isRestarted()) {
                 history.opened(version);
             } else if (version < history.lastVersion()) {
                 run.reach(Milestone.UNSYNCED_WRITE_LOST);
+                run.host.tokensMayBeStale();
                 history.truncateTo(version);
             } else if (version > history.lastVersion() && !inDoubt.isEmpty()) {
                 enterInDoubt(copy, version);

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import io.stave.Entry;
 import io.stave.Transaction;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,10 @@ final class Value {
         this.expiry = expiry;
         this.minVersion = minVersion;
         this.maxVersion = maxVersion;
+    }
+
+    static Value of(Entry entry) {
+        return new Value(entry.value(), expiry(entry.expiry()), entry.version(), entry.version());
     }
 
     static long expiry(@Nullable Instant instant) {

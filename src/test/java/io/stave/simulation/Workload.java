@@ -18,10 +18,16 @@ final class Workload {
 
     private int head;
     private int tail;
+    private int step;
 
     Workload(Simulation run) {
         this.run = run;
         this.configuration = run.configuration;
+    }
+
+    /** A step that is repeated writes other values of the same lengths. */
+    void beginStep(int index) {
+        step = index;
     }
 
     int key(Dice dice) {
@@ -72,7 +78,7 @@ final class Workload {
     }
 
     byte[] bytes(Dice dice) {
-        int number = dice.below(Integer.MAX_VALUE);
+        int number = dice.below(1 << 30) + Math.abs(step);
         int typical = configuration.valueLength();
         int length = dice.oneIn(10) ? dice.upTo(4 * typical) - 1 : typical / 2 + dice.below(typical);
         return switch (configuration.content()) {

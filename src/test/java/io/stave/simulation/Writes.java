@@ -9,7 +9,6 @@ import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.BlobUpload;
 import io.stave.BlobWriter;
-import io.stave.Durability;
 import io.stave.Overflow;
 import io.stave.Stave;
 import io.stave.StaveException;
@@ -18,8 +17,6 @@ import io.stave.TransactionHandle;
 import io.stave.WriteOptions;
 import io.stave.simulation.KeyUniverse.Span;
 import io.stave.simulation.Observation.Found;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Arrays;
@@ -28,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -122,6 +120,12 @@ final class Writes {
     /** Many puts, or many deletes. */
     void load() {
         boolean deletes = dice.oneIn(4);
+        if (dice.oneIn(8)) {
+            apply(IntStream.range(0, run.keys.count())
+                    .<Effect>mapToObj(key -> deletes ? new Effect.Delete(key) : workload.put(key, dice))
+                    .toList());
+            return;
+        }
         int maxLength = Math.min(2 * run.keys.count(), 1 + 100_000 / run.configuration.valueLength());
         for (int i = dice.upTo(8); i > 0; i--) {
             List<Effect> effects = Stream.<Effect>generate(() -> deletes ? workload.delete(dice) : workload.put(dice))
@@ -205,56 +209,8 @@ final class Writes {
                 .toList());
     }
 
-    /** It is not atomic, so each of its batches is a write. */
     void deleteRange() {
-        Span span = workload.drop(dice).span();
-        Durability durability = write("").durability;
-        WriteOptions options = WriteOptions.defaults().durability(durability);
-        InvocationHandler recording = (proxy, method, arguments) -> switch (method.getName()) {
-            case "apply" -> applyDeletes((Batch) arguments[0], (WriteOptions) arguments[1]);
-            case "range", "prefix" -> span.of(store);
-            default -> InvocationHandler.invokeDefault(proxy, method, arguments);
-        };
-        Stave recorded =
-                (Stave) Proxy.newProxyInstance(Stave.class.getClassLoader(), new Class<?>[] {Stave.class}, recording);
-        Observation deleted = new Observation("deleteRange " + span);
-        Value[] before = run.history.current();
-        long from = run.millis();
-        run.tolerating(() -> {
-            long count = span.prefix() == null
-                    ? recorded.deleteRange(span.from(), span.to(), options)
-                    : recorded.deletePrefix(span.prefix(), options);
-            deleted.count(span.first(), span.end(), count);
-            deleted.check(Window.of(before, from, run.millis()));
-        });
-    }
-
-    private BatchResult applyDeletes(Batch batch, WriteOptions options) {
-        Write write = new Write("deleteRange", options.durability());
-        batch.forEach(new Batch.Visitor() {
-            @Override
-            public void delete(ByteBuffer key) {
-                byte[] bytes = new byte[key.remaining()];
-                key.get(bytes);
-                write.effects.add(new Effect.Delete(run.keys.indexOf(bytes)));
-            }
-
-            @Override
-            public void put(ByteBuffer key, ByteBuffer value, WriteOptions ignored) {
-                throw new AssertionError("a put");
-            }
-
-            @Override
-            public void require(ByteBuffer key, long version) {
-                throw new AssertionError("a condition");
-            }
-        });
-        BatchResult[] result = new BatchResult[1];
-        round.call(write, () -> write.wrote(result[0] = store.apply(batch, options)));
-        if (write.failure != null) {
-            throw write.failure;
-        }
-        return result[0];
+        new RangeDeletion(run, round).make(workload.drop(dice).span(), write("").durability);
     }
 
     Write apply(List<Effect> effects) {

@@ -287,7 +287,9 @@ public final class SimulatedDirectory implements StoreDirectory {
     private synchronized byte[] durableContent(String name) throws IOException {
         SimulatedDisk.Node node = node(name);
         byte[] content = node.seen.toArray();
-        if (!Arrays.equals(content, node.durable.toArray())) {
+        // The truncation of its preallocated zeros may have failed before the fsync.
+        byte[] durable = node.durable.toArray();
+        if (durable.length < content.length || !Arrays.equals(Arrays.copyOf(content, durable.length), durable)) {
             throw new IllegalStateException(name + " must be synced before it is linked");
         }
         return content;
