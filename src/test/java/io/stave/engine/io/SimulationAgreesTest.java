@@ -2,6 +2,7 @@ package io.stave.engine.io;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -25,6 +26,7 @@ class SimulationAgreesTest {
         final List<WritableFile> writers = new ArrayList<>();
         final List<ReadableFile> readers = new ArrayList<>();
         final List<Mapping> mappings = new ArrayList<>();
+        final List<Closeable> locks = new ArrayList<>();
 
         Side(StoreDirectory directory) {
             this.directory = directory;
@@ -53,7 +55,7 @@ class SimulationAgreesTest {
                     yield "renamed";
                 }
                 case 4 -> String.valueOf(directory.list());
-                case 5 -> directory.exists(name) + " " + directory.tryLock("LOCK" + number % 3);
+                case 5 -> directory.exists(name) + " " + lock("LOCK" + number % 3);
                 case 6 -> {
                     directory.forceNames();
                     yield "forced";
@@ -101,6 +103,11 @@ class SimulationAgreesTest {
             return String.valueOf(mapping.buffer().hashCode());
         }
 
+        private boolean lock(String name) throws IOException {
+            Closeable lock = directory.tryLock(name);
+            return lock != null && locks.add(lock);
+        }
+
         private String close(int number) throws IOException {
             if (writers.size() > 4) {
                 writers.remove(number % writers.size()).close();
@@ -124,10 +131,8 @@ class SimulationAgreesTest {
             for (int i = 0; i < CALLS; i++) {
                 SplittableRandom same = random.split();
                 long callSeed = same.nextLong();
-                String expected =
-                        one.call(new SplittableRandom(callSeed)).replaceAll("io\\.stave\\.engine\\.io\\.\\S+", "lock");
-                String found =
-                        two.call(new SplittableRandom(callSeed)).replaceAll("io\\.stave\\.engine\\.io\\.\\S+", "lock");
+                String expected = one.call(new SplittableRandom(callSeed));
+                String found = two.call(new SplittableRandom(callSeed));
                 history.add(expected);
                 assertEquals(expected, found, () -> "seed " + seed + ", the last of " + history);
             }
@@ -136,6 +141,9 @@ class SimulationAgreesTest {
             }
             for (ReadableFile file : one.readers) {
                 file.close();
+            }
+            for (Closeable lock : one.locks) {
+                lock.close();
             }
             for (Mapping mapping : one.mappings) {
                 mapping.release();

@@ -20,7 +20,6 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
-import io.stave.engine.model.StoreModel;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
@@ -66,7 +65,7 @@ class MissingHintsTest {
             for (int i = 0; i < 30; i++) {
                 store.put(Keys.key(i % 8), Keys.value(i, 900));
             }
-            expected = StoreModel.contents(store);
+            expected = Keys.contents(store);
         }
         disk = made.afterCrash(CrashState.everything());
         allHints = hints();
@@ -99,7 +98,7 @@ class MissingHintsTest {
             assertEquals(report.segments(), report.segmentsScanned());
             gate.awaitArrivals(1);
             assertEquals(Set.of(), hints());
-            assertEquals(expected, StoreModel.contents(store));
+            assertEquals(expected, Keys.contents(store));
             directory.open(gate);
             Background.await(() -> hintsOrNone().equals(allHints));
         }
@@ -107,7 +106,7 @@ class MissingHintsTest {
         try (Stave store = open(closed)) {
             assertEquals(allHints.size(), store.recoveryReport().segmentsFromHints());
             assertEquals(List.of(), store.recoveryReport().hintsRejected());
-            assertEquals(expected, StoreModel.contents(store));
+            assertEquals(expected, Keys.contents(store));
         }
     }
 
@@ -124,14 +123,15 @@ class MissingHintsTest {
     void segmentsWithoutHintsAreScannedAfterCrashDuringRebuild() throws Exception {
         GateDirectory directory = new GateDirectory(disk);
         Gate third = directory.hold(FileOp.RENAME, HintFile.temporaryName(3)::equals);
-        Stave unused = open(directory); // never closed: the machine crashes
+        Stave store = open(directory);
         third.awaitArrivals(1);
-        SimulatedDirectory crashed = disk.crash(CrashState.everything());
+        SimulatedDirectory crashed = disk.afterCrash(CrashState.everything());
         directory.open(third);
+        store.close();
         try (Stave next = Engine.open(crashed, OPTIONS, true)) {
             assertEquals(2, next.recoveryReport().segmentsFromHints());
             assertEquals(allHints.size() - 2, next.recoveryReport().segmentsScanned());
-            assertEquals(expected, StoreModel.contents(next));
+            assertEquals(expected, Keys.contents(next));
             assertTrue(crashed.list().containsAll(allHints), () -> String.valueOf(crashed));
         }
     }
@@ -149,7 +149,7 @@ class MissingHintsTest {
             directory.open(gate);
             Background.await(() -> directory.count(FileOp.DELETE, HintFile.name(1)::equals) > 1);
             assertFalse(hints().contains(HintFile.name(1)));
-            assertEquals(expected, StoreModel.contents(store));
+            assertEquals(expected, Keys.contents(store));
         }
         assertEquals(List.of(), disk.leaks());
     }

@@ -1,0 +1,32 @@
+package io.stave.engine.support;
+
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.stave.Options;
+import io.stave.Stave;
+import io.stave.engine.Engine;
+import io.stave.engine.io.RealDirectory;
+import io.stave.engine.io.SimulatedDirectory;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class OpenStoresExtensionTest {
+
+    @Test
+    void reportsEachStoreWithThreadsOrALockOnce(@TempDir Path directory) throws Exception {
+        assertReportedOnce(Stave.open(directory));
+        assertReportedOnce(Stave.openReadOnly(directory));
+        assertReportedOnce(Engine.open(RealDirectory.open(directory), Options.defaults(), true));
+        assertReportedOnce(Engine.open(new SimulatedDirectory(), Options.defaults(), false));
+    }
+
+    private static void assertReportedOnce(AutoCloseable store) throws Exception {
+        try {
+            assertThrows(AssertionError.class, OpenStoresExtension::check);
+            OpenStoresExtension.check();
+        } finally {
+            store.close();
+        }
+    }
+}
