@@ -17,7 +17,6 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.ImageChecks;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
-import io.stave.engine.model.StoreModel;
 import io.stave.engine.repair.KeyRecord;
 import io.stave.engine.repair.RepairPlan;
 import io.stave.engine.repair.SimulatedRepair;
@@ -80,7 +79,7 @@ final class RecoveryChecker {
         Map<Integer, ModelValue> contents;
         try (Stave store = open(directory)) {
             directory.capacity(AMPLE_CAPACITY);
-            contents = StoreModel.contents(store);
+            contents = Keys.contents(store);
             readWithoutRecovery(contents);
             crashed = directory.afterCrash(CrashState.syncedOnly());
             recoverAgain(crashed, store, contents);
@@ -137,7 +136,7 @@ final class RecoveryChecker {
         }
         assertEquals(List.of(), directory.leaks());
         try (Stave store = open(directory.afterCrash(CrashState.syncedOnly()))) {
-            Map<Integer, ModelValue> found = new TreeMap<>(StoreModel.contents(store));
+            Map<Integer, ModelValue> found = new TreeMap<>(Keys.contents(store));
             for (KeyRecord unconfirmed : left.exists(MergedFile.NAME) ? List.<KeyRecord>of() : plan.unconfirmed()) {
                 found.entrySet()
                         .removeIf(entry -> entry.getValue().version() == unconfirmed.version()
@@ -159,7 +158,7 @@ final class RecoveryChecker {
         }
         SimulatedDirectory directory = copy(left);
         try (ReadOnlyStave reader = ReadOnlyEngine.open(directory, ScriptedStore.OPTIONS.clock(clock), true)) {
-            assertEquals(contents, StoreModel.contents(reader), "read-only open before recovery");
+            assertEquals(contents, Keys.contents(reader), "read-only open before recovery");
         }
         assertEquals(List.of(), directory.leaks());
     }
@@ -167,7 +166,7 @@ final class RecoveryChecker {
     /** The result of recovery must be durable when it returns, and loadable from hints alone (I10). */
     private void recoverAgain(SimulatedDirectory crashed, Stave recovered, Map<Integer, ModelValue> contents) {
         try (Stave store = open(crashed)) {
-            assertEquals(contents, StoreModel.contents(store), "after a crash right after recovery");
+            assertEquals(contents, Keys.contents(store), "after a crash right after recovery");
             assertEquals(segmentStats(recovered), segmentStats(store), "after a crash right after recovery");
             checkClean(store);
         }
@@ -197,7 +196,7 @@ final class RecoveryChecker {
             without.delete(name);
         }
         try (Stave store = open(without)) {
-            assertEquals(contents, StoreModel.contents(store), () -> "without " + names);
+            assertEquals(contents, Keys.contents(store), () -> "without " + names);
             assertEquals(segmentStats(recovered), segmentStats(store), () -> "without " + names);
         }
         assertEquals(List.of(), without.leaks());
@@ -242,7 +241,7 @@ final class RecoveryChecker {
         long version;
         long segmentId;
         try (Stave store = open(directory)) {
-            assertEquals(contents, StoreModel.contents(store), "opened after a clean close");
+            assertEquals(contents, Keys.contents(store), "opened after a clean close");
             checkClean(store);
             byte[] value = Keys.value(FRESH_VALUE, FRESH_LENGTH);
             version = store.put(Keys.key(ScriptedStore.FRESH), value);
@@ -257,12 +256,12 @@ final class RecoveryChecker {
                 expected.remove(victim);
             }
             store.merge();
-            assertEquals(expected, StoreModel.contents(store), "after a full merge");
+            assertEquals(expected, Keys.contents(store), "after a full merge");
         }
         assertEquals(List.of(), directory.leaks());
         SimulatedDirectory merged = copy(directory);
         try (Stave store = open(merged)) {
-            assertEquals(expected, StoreModel.contents(store), "reopened after a full merge");
+            assertEquals(expected, Keys.contents(store), "reopened after a full merge");
             expireAll(store, expected);
         }
         assertEquals(List.of(), merged.leaks());
@@ -282,9 +281,9 @@ final class RecoveryChecker {
         clock.advance(LATER);
         Map<Integer, ModelValue> expected = new TreeMap<>(contents);
         expected.values().removeIf(held -> held.expired(clock.millis()));
-        assertEquals(expected, StoreModel.contents(store), "after everything has expired");
+        assertEquals(expected, Keys.contents(store), "after everything has expired");
         store.merge();
-        assertEquals(expected, StoreModel.contents(store), "after merging the expired records");
+        assertEquals(expected, Keys.contents(store), "after merging the expired records");
     }
 
     /** Sets the clock back: each expired value may or may not reappear, but no older value may. */
@@ -295,7 +294,7 @@ final class RecoveryChecker {
         clock.set(now);
         Map<Integer, ModelValue> found;
         try (Stave store = open(copy(closed))) {
-            found = StoreModel.contents(store);
+            found = Keys.contents(store);
         }
         Map<Integer, ModelValue> missing = new TreeMap<>(contents);
         missing.entrySet().removeAll(found.entrySet());

@@ -29,7 +29,6 @@ import io.stave.engine.model.ImageChecks;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.SimulatedProcess;
-import io.stave.engine.model.StoreModel;
 import io.stave.engine.support.TestClock;
 import io.stave.internal.Bounds;
 import java.io.IOException;
@@ -73,8 +72,7 @@ final class ScriptedStore {
     private final TestClock clock = new TestClock(BEGINNING);
     private final StepLog stepLog = new StepLog(clock);
     private final WriteGenerator changes;
-    private final VisibilityObserver watch =
-            new VisibilityObserver(() -> StoreModel.contents(store()), this::crashContents);
+    private final VisibilityObserver watch = new VisibilityObserver(() -> Keys.contents(store()), this::crashContents);
     private final UnaryOperator<StoreDirectory> wrapper;
     private final List<Snapshot> snapshots = new ArrayList<>();
 
@@ -106,7 +104,7 @@ final class ScriptedStore {
     private Map<Integer, ModelValue> crashContents() {
         SimulatedDirectory left = directory.afterCrash(CrashState.syncedOnly());
         try (Stave recovered = Engine.open(left, OPTIONS.clock(clock), true)) {
-            return StoreModel.contents(recovered);
+            return Keys.contents(recovered);
         }
     }
 
@@ -171,10 +169,10 @@ final class ScriptedStore {
         StoreInternals.periodicSync(opened).neverIdle();
         store = opened;
         if (killed) {
-            stepLog.assertContents(StoreModel.contents(opened));
+            stepLog.assertContents(Keys.contents(opened));
             killed = false;
         }
-        stepLog.recovered(StoreModel.contents(opened));
+        stepLog.recovered(Keys.contents(opened));
         stepLog.end();
     }
 
@@ -241,7 +239,7 @@ final class ScriptedStore {
     /** Restarts the recording from this image; earlier steps were only setup. */
     private void restartRecording(SimulatedDirectory image) {
         try (Stave recovered = Engine.open(image.afterCrash(CrashState.everything()), OPTIONS.clock(clock), true)) {
-            stepLog.recovered(StoreModel.contents(recovered));
+            stepLog.recovered(Keys.contents(recovered));
         }
         stepLog.discardSteps();
         directory = image.keepHistory();
@@ -504,7 +502,7 @@ final class ScriptedStore {
     private void runStep(String what, Runnable action) {
         begin(what, List.of());
         action.run();
-        stepLog.assertContents(StoreModel.contents(store()));
+        stepLog.assertContents(Keys.contents(store()));
         stepLog.end();
     }
 

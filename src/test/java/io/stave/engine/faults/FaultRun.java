@@ -26,7 +26,6 @@ import io.stave.engine.model.History.Change;
 import io.stave.engine.model.ImageChecks;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
-import io.stave.engine.model.StoreModel;
 import io.stave.engine.support.TestClock;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -365,12 +364,12 @@ final class FaultRun {
     /** Returns the store's contents, or null if a permanent fault makes its blob files unreadable. */
     private @Nullable Map<Integer, ModelValue> contents() {
         try {
-            return StoreModel.contents(open());
+            return Keys.contents(open());
         } catch (StoreIOException e) {
             if (!scenario.writesBlobs() || directory.failures() == 0) {
                 throw e;
             }
-            return permanently ? null : StoreModel.contents(open());
+            return permanently ? null : Keys.contents(open());
         }
     }
 
@@ -413,7 +412,7 @@ final class FaultRun {
         SimulatedDirectory after = crashStateThatOpens(state);
         History known = history.copy();
         try (Stave recovered = Engine.open(after, FaultImage.OPTIONS.clock(clock), true)) {
-            known.recovered(StoreModel.contents(recovered));
+            known.recovered(Keys.contents(recovered));
             RecoveryReport report = recovered.recoveryReport();
             assertNull(report.keydirRejected(), "no fault may publish an invalid table");
             if (scenario.image() == FaultImage.Kind.WITH_TABLES && !scenario.failsInOpen() && fault != Fault.ENOSPC) {
@@ -423,7 +422,7 @@ final class FaultRun {
             byte[] value = Keys.value(12345, 50);
             known.applied(7, value, recovered.put(Keys.key(7), value));
             recovered.merge();
-            assertEquals(known.now(), StoreModel.contents(recovered));
+            assertEquals(known.now(), Keys.contents(recovered));
         } catch (StaveException e) {
             throw new AssertionError("after a crash with state " + state, e);
         }

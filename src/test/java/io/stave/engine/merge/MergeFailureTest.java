@@ -28,7 +28,6 @@ import io.stave.engine.io.Replay;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
-import io.stave.engine.model.StoreModel;
 import io.stave.engine.segments.MergedFile;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
@@ -53,7 +52,7 @@ class MergeFailureTest extends MergeStores {
     void crashAtAnyPointOfMergeNeitherLosesNorResurrectsKeys() {
         SimulatedDirectory recording = several().keepHistory();
         Stave store = open(recording);
-        Map<Integer, ModelValue> expected = StoreModel.contents(store);
+        Map<Integer, ModelValue> expected = Keys.contents(store);
         int opened = recording.operations();
         MergeReport report = store.merge();
         assertTrue(report.inputs().size() >= 3 && report.recordsDropped() > 3 && report.tombstonesDropped() > 0);
@@ -64,9 +63,9 @@ class MergeFailureTest extends MergeStores {
             for (CrashState state : states(replay.unsynced(), replay.point())) {
                 SimulatedDirectory after = replay.afterCrash(state);
                 try (Stave recovered = open(after)) {
-                    assertEquals(expected, StoreModel.contents(recovered));
+                    assertEquals(expected, Keys.contents(recovered));
                     recovered.merge();
-                    assertEquals(expected, StoreModel.contents(recovered));
+                    assertEquals(expected, Keys.contents(recovered));
                 } catch (StaveException | AssertionError e) {
                     throw new AssertionError("crash at " + replay.point() + " leaving " + state, e);
                 }
@@ -103,7 +102,7 @@ class MergeFailureTest extends MergeStores {
         GateDirectory gated = new GateDirectory(directory);
         Stave store = Engine.open(gated, OPTIONS, true);
         store.put(key("active"), new byte[10]);
-        Map<Integer, ModelValue> expected = StoreModel.contents(store);
+        Map<Integer, ModelValue> expected = Keys.contents(store);
         List<Long> segments = ids(store).subList(0, 3);
         AtomicBoolean copying = new AtomicBoolean();
         GateDirectory.Rule appending = gated.rule((act, name, position, length) -> {
@@ -119,7 +118,7 @@ class MergeFailureTest extends MergeStores {
         try (Stave recovered = open(directory.crash(CrashState.syncedOnly()))) {
             assertNotNull(recovered.get(key("active")));
             assertNull(recovered.get(key("late")));
-            assertEquals(expected, StoreModel.contents(recovered));
+            assertEquals(expected, Keys.contents(recovered));
         }
     }
 
@@ -195,13 +194,13 @@ class MergeFailureTest extends MergeStores {
     void everyKeyIsReadableThroughoutAMerge() {
         GateDirectory gated = new GateDirectory(several());
         Stave store = Engine.open(gated, OPTIONS, true);
-        Map<Integer, ModelValue> expected = StoreModel.contents(store);
+        Map<Integer, ModelValue> expected = Keys.contents(store);
         int[] looks = new int[1];
         boolean[] looking = new boolean[1];
         GateDirectory.Rule reading = gated.rule((act, name, position, length) -> {
             if (!looking[0]) {
                 looking[0] = true;
-                assertEquals(expected, StoreModel.contents(store), act + " of " + name);
+                assertEquals(expected, Keys.contents(store), act + " of " + name);
                 looking[0] = false;
                 looks[0]++;
             }
@@ -209,7 +208,7 @@ class MergeFailureTest extends MergeStores {
         assertTrue(store.merge().inputs().size() >= 3);
         gated.remove(reading);
         assertTrue(looks[0] > 20, looks[0] + " operations");
-        assertEquals(expected, StoreModel.contents(store));
+        assertEquals(expected, Keys.contents(store));
         store.close();
     }
 
@@ -294,7 +293,7 @@ class MergeFailureTest extends MergeStores {
         SimulatedDirectory files = several();
         GateDirectory directory = new GateDirectory(files);
         Stave store = Engine.open(directory, OPTIONS, true);
-        Map<Integer, ModelValue> expected = StoreModel.contents(store);
+        Map<Integer, ModelValue> expected = Keys.contents(store);
         List<String> names = files.list();
         GateDirectory.Rule rule = directory.fail(
                 GateDirectory.FileOp.WRITE, GateDirectory::segment, new IOException("Input/output error"));
@@ -304,7 +303,7 @@ class MergeFailureTest extends MergeStores {
                 names,
                 files.list().stream().filter(not(MergedFile.NAME::equals)).toList());
         assertEquals(List.of(), store.merge().unreadableSegments(), "the inputs are not to blame");
-        assertEquals(expected, StoreModel.contents(store));
+        assertEquals(expected, Keys.contents(store));
         store.close();
         assertEquals(List.of(), files.leaks());
     }
@@ -314,7 +313,7 @@ class MergeFailureTest extends MergeStores {
         SimulatedDirectory files = several();
         GateDirectory directory = new GateDirectory(files);
         Stave store = Engine.open(directory, OPTIONS, true);
-        Map<Integer, ModelValue> contents = StoreModel.contents(store);
+        Map<Integer, ModelValue> contents = Keys.contents(store);
         GateDirectory.Rule rule = directory.fail(
                 GateDirectory.FileOp.READ,
                 name -> name.startsWith("0000000000000002."),
@@ -326,7 +325,7 @@ class MergeFailureTest extends MergeStores {
         assertFalse(report.inputs().contains(2L));
         directory.remove(rule);
         assertTrue(store.merge().inputs().contains(2L), "the next merge retries the segment");
-        assertEquals(contents, StoreModel.contents(store));
+        assertEquals(contents, Keys.contents(store));
         store.close();
         assertEquals(List.of(), files.leaks());
     }
@@ -337,15 +336,15 @@ class MergeFailureTest extends MergeStores {
         GateDirectory directory = new GateDirectory(files);
         Stave store = Engine.open(directory, OPTIONS, true);
         List<Long> before = ids(store);
-        Map<Integer, ModelValue> contents = StoreModel.contents(store);
+        Map<Integer, ModelValue> contents = Keys.contents(store);
         GateDirectory.Rule rule =
                 directory.fail(GateDirectory.FileOp.MAP, name -> true, new IOException("Cannot allocate memory"));
         assertThrows(StoreIOException.class, store::merge);
         directory.remove(rule);
         assertEquals(before, ids(store));
-        assertEquals(contents, StoreModel.contents(store));
+        assertEquals(contents, Keys.contents(store));
         assertFalse(store.merge().isEmpty(), "the store keeps working");
-        assertEquals(contents, StoreModel.contents(store));
+        assertEquals(contents, Keys.contents(store));
         store.close();
         assertEquals(List.of(), files.leaks());
     }
@@ -364,7 +363,7 @@ class MergeFailureTest extends MergeStores {
         store.apply(batch);
         store.put(Keys.key(0), Keys.value(12, 10));
         List<Long> inputs = ids(store).subList(0, 1);
-        Map<Integer, ModelValue> contents = StoreModel.contents(store);
+        Map<Integer, ModelValue> contents = Keys.contents(store);
         directory.fail(
                 GateDirectory.FileOp.FORCE,
                 GateDirectory::segment,
@@ -372,10 +371,10 @@ class MergeFailureTest extends MergeStores {
         StaveException e = assertThrows(StaveException.class, () -> store.merge(inputs));
         assertFalse(store.health().lastForceSucceeded(), e::toString);
         assertThrows(StaveException.class, () -> store.put(key("more"), new byte[1]));
-        assertEquals(contents, StoreModel.contents(store), "durable data stays readable");
+        assertEquals(contents, Keys.contents(store), "durable data stays readable");
         store.close();
         try (Stave reopened = open(files.afterCrash(CrashState.syncedOnly()))) {
-            assertEquals(contents, StoreModel.contents(reopened));
+            assertEquals(contents, Keys.contents(reopened));
         }
     }
 
@@ -385,7 +384,7 @@ class MergeFailureTest extends MergeStores {
         GateDirectory directory = new GateDirectory(files);
         Stave store = Engine.open(directory, OPTIONS, false);
         List<Long> before = ids(store);
-        Map<Integer, ModelValue> contents = StoreModel.contents(store);
+        Map<Integer, ModelValue> contents = Keys.contents(store);
         CountDownLatch merging = new CountDownLatch(1);
         CountDownLatch goOn = new CountDownLatch(1);
         directory.rule((act, name, position, length) -> {
@@ -409,7 +408,7 @@ class MergeFailureTest extends MergeStores {
         try (Stave reopened = open(after)) {
             assertTrue(reopened.recoveryReport().clean());
             assertEquals(before, ids(reopened));
-            assertEquals(contents, StoreModel.contents(reopened));
+            assertEquals(contents, Keys.contents(reopened));
         }
     }
 
@@ -440,10 +439,10 @@ class MergeFailureTest extends MergeStores {
         assertFalse(store.merge().isEmpty());
         assertArrayEquals(newest, store.get(Keys.key(0)));
         assertNull(store.get(Keys.key(1)));
-        Map<Integer, ModelValue> contents = StoreModel.contents(store);
+        Map<Integer, ModelValue> contents = Keys.contents(store);
         store.close();
         try (Stave reopened = open(files.afterCrash(CrashState.syncedOnly()))) {
-            assertEquals(contents, StoreModel.contents(reopened));
+            assertEquals(contents, Keys.contents(reopened));
         }
         assertEquals(List.of(), files.leaks());
         assertTrue(ManifestFile.read(files.afterCrash(CrashState.everything()))

@@ -25,7 +25,6 @@ import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
-import io.stave.engine.model.StoreModel;
 import io.stave.engine.segments.HintBuilder;
 import io.stave.engine.segments.MergedFile;
 import io.stave.engine.segments.SegmentHint;
@@ -83,7 +82,7 @@ class MergeJobTest extends MergeStores {
         Map<Integer, ModelValue> expected;
         long written;
         try (Stave store = open(intact.afterCrash(CrashState.everything()))) {
-            expected = StoreModel.contents(store);
+            expected = Keys.contents(store);
             written = store.merge().bytesWritten();
         }
         String name = HintFile.name(3);
@@ -95,7 +94,7 @@ class MergeJobTest extends MergeStores {
             damaged.damage(name, hint);
             assertEquals(written, store.merge().bytesWritten(), "offset " + at);
             try (Stave reopened = reopened(store, damaged)) {
-                assertEquals(expected, StoreModel.contents(reopened), "offset " + at);
+                assertEquals(expected, Keys.contents(reopened), "offset " + at);
             }
         }
     }
@@ -225,10 +224,10 @@ class MergeJobTest extends MergeStores {
         SimulatedDirectory several = several();
         GateDirectory gated = new GateDirectory(several);
         try (Stave store = Engine.open(gated, OPTIONS, true)) {
-            Map<Integer, ModelValue> expected = StoreModel.contents(store);
+            Map<Integer, ModelValue> expected = Keys.contents(store);
             gated.fail(FileOp.WRITE, name -> name.endsWith(".hint.tmp"), new IOException("Input/output error"));
             assertFalse(store.merge().outputs().isEmpty());
-            assertEquals(expected, StoreModel.contents(store));
+            assertEquals(expected, Keys.contents(store));
             assertTrue(several.list().stream().noneMatch(name -> name.endsWith(".tmp")));
         }
         assertEquals(List.of(), several.leaks());

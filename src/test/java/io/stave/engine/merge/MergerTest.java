@@ -20,7 +20,6 @@ import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
-import io.stave.engine.model.StoreModel;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -32,10 +31,10 @@ class MergerTest extends MergeStores {
     @Test
     void fullMergeLeavesNoGarbage() {
         try (Stave store = open(several())) {
-            Map<Integer, ModelValue> before = StoreModel.contents(store);
+            Map<Integer, ModelValue> before = Keys.contents(store);
             MergePlan plan = store.planMerge();
             MergeReport report = store.merge();
-            assertEquals(before, StoreModel.contents(store));
+            assertEquals(before, Keys.contents(store));
             assertEquals(plan.segmentIds(), sorted(report.inputs()));
             assertEquals(
                     plan.reclaimableBytes(),

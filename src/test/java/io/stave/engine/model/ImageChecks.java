@@ -79,9 +79,9 @@ public final class ImageChecks {
         Map<Integer, ModelValue> contents;
         RecoveryReport report;
         try (Stave store = Engine.open(disk, options, true)) {
-            contents = StoreModel.contents(store); // from the mapped tables
+            contents = Keys.contents(store); // from the mapped tables
             report = store.recoveryReport();
-            assertEquals(contents, StoreModel.contents(store), "after the tables were copied into memory");
+            assertEquals(contents, Keys.contents(store), "after the tables were copied into memory");
             store.planMerge(); // sweeps, as the saving store may have done
             accounting.add(store.stats().keys() + " keys");
             store.stats().segments().forEach(each -> accounting.add(each.fileName() + ": live " + each.liveBytes()));

@@ -27,7 +27,6 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
-import io.stave.engine.model.StoreModel;
 import io.stave.engine.support.LogFile;
 import io.stave.engine.support.Silence;
 import java.io.IOException;
@@ -292,7 +291,7 @@ class RecoveryTest {
         SimulatedDirectory directory = closed(30);
         Map<Integer, ModelValue> before;
         try (Stave store = open(directory.afterCrash(CrashState.everything()))) {
-            before = StoreModel.contents(store);
+            before = Keys.contents(store);
         }
         for (String name : directory.list()) {
             if (name.endsWith(".hint")) {
@@ -306,7 +305,7 @@ class RecoveryTest {
             assertEquals(segments, report.segmentsScanned());
             assertTrue(report.bytesScanned() > 0);
             assertEquals(List.of(), report.hintsRejected(), "a missing hint does not count as rejected");
-            assertEquals(before, StoreModel.contents(store));
+            assertEquals(before, Keys.contents(store));
         }
         directory = directory.afterCrash(CrashState.everything());
         try (Stave store = open(directory)) {

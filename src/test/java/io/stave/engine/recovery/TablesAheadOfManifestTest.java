@@ -20,7 +20,6 @@ import io.stave.engine.model.ImageChecks;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.SimulatedProcess;
-import io.stave.engine.model.StoreModel;
 import io.stave.engine.support.GateDirectory;
 import java.io.IOException;
 import java.util.Map;
@@ -49,7 +48,7 @@ class TablesAheadOfManifestTest {
             for (int i = 0; i < 6; i++) {
                 store.put(Keys.key(i % 3), Keys.value(i, 100));
             }
-            contents = StoreModel.contents(store);
+            contents = Keys.contents(store);
         }
         backup = disk.afterCrash(CrashState.everything());
     }
@@ -66,11 +65,11 @@ class TablesAheadOfManifestTest {
 
     private void assertBackupIsIntact() {
         try (ReadOnlyStave reader = ReadOnlyEngine.open(backup.afterCrash(CrashState.everything()), OPTIONS, true)) {
-            assertEquals(contents, StoreModel.contents(reader));
+            assertEquals(contents, Keys.contents(reader));
             assertTrue(reader.recoveryReport().keydirRestored(), reader.recoveryReport()::describe);
         }
         try (Stave store = open(backup.afterCrash(CrashState.everything()))) {
-            assertEquals(contents, StoreModel.contents(store));
+            assertEquals(contents, Keys.contents(store));
         }
     }
 
@@ -98,7 +97,7 @@ class TablesAheadOfManifestTest {
         addTablesToBackup();
         try (Stave store = open(backup)) {
             store.put(Keys.key(5), Keys.value(9, 1000));
-            contents = StoreModel.contents(store);
+            contents = Keys.contents(store);
             assertBackupIsIntact();
         }
     }

@@ -14,7 +14,6 @@ import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.model.Keys;
-import io.stave.engine.model.StoreModel;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -85,7 +84,7 @@ class InterruptedRepairTest {
                 try (Stave store = Engine.open(again, OPTIONS, true)) {
                     assertEquals(
                             Set.of(1, 2, 3, 4, 6, 7, 8, 9, 10, 11),
-                            StoreModel.contents(store).keySet(),
+                            Keys.contents(store).keySet(),
                             operation + ", " + state);
                 }
             }

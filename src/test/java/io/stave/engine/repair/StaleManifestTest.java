@@ -14,7 +14,6 @@ import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
-import io.stave.engine.model.StoreModel;
 import io.stave.engine.support.Silence;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -57,7 +56,7 @@ class StaleManifestTest {
                     manifests.add(ByteBuffer.wrap(disk.content(ManifestFile.NAME)));
                     act(store, random);
                 }
-                expected = StoreModel.contents(store);
+                expected = Keys.contents(store);
                 crashed = disk.afterCrash(CrashState.random(seed));
             }
             disk = random.nextBoolean() ? crashed : disk.afterCrash(CrashState.everything());
@@ -97,7 +96,7 @@ class StaleManifestTest {
             opened = Engine.open(refused, OPTIONS, true);
         }
         try (Stave store = opened) {
-            return StoreModel.contents(store);
+            return Keys.contents(store);
         }
     }
 

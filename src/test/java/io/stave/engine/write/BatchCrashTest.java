@@ -21,7 +21,6 @@ import io.stave.engine.io.Survival;
 import io.stave.engine.model.History;
 import io.stave.engine.model.History.Change;
 import io.stave.engine.model.Keys;
-import io.stave.engine.model.StoreModel;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.GateDirectory.Gate;
@@ -159,13 +158,13 @@ class BatchCrashTest {
 
     private static void recover(SimulatedDirectory after, History known, String what) {
         try (Stave recovered = Engine.open(after, OPTIONS, true)) {
-            known.recovered(StoreModel.contents(recovered));
+            known.recovered(Keys.contents(recovered));
         } catch (AssertionError | RuntimeException e) {
             throw new AssertionError(what, e);
         }
         // Recover again from the hints and sealed segments that the first recovery produced.
         try (Stave again = Engine.open(after.afterCrash(CrashState.everything()), OPTIONS, true)) {
-            assertEquals(known.now(), StoreModel.contents(again), what);
+            assertEquals(known.now(), Keys.contents(again), what);
         }
     }
 
@@ -291,7 +290,7 @@ class BatchCrashTest {
         tear(files, history);
         directory.open(followers);
         futures.forEach(CompletableFuture::join);
-        assertEquals(history.now(), StoreModel.contents(store));
+        assertEquals(history.now(), Keys.contents(store));
         store.close();
     }
 
@@ -317,7 +316,7 @@ class BatchCrashTest {
     private static long newest(SimulatedDirectory files, History history, CrashState state) {
         History known = history.copy();
         try (Stave recovered = Engine.open(files.afterCrash(state), OPTIONS, true)) {
-            known.recovered(StoreModel.contents(recovered));
+            known.recovered(Keys.contents(recovered));
             return recovered.stats().segments().get(0).maxVersion();
         } catch (AssertionError e) {
             throw new AssertionError(state.toString(), e);

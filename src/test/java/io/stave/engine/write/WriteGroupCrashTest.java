@@ -12,7 +12,6 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.Survival;
 import io.stave.engine.model.History;
 import io.stave.engine.model.Keys;
-import io.stave.engine.model.StoreModel;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.GateDirectory.Gate;
@@ -90,7 +89,7 @@ class WriteGroupCrashTest {
         SimulatedDirectory after = files.afterCrash(state);
         History known = history.copy();
         try (Stave recovered = Engine.open(after, OPTIONS, true)) {
-            known.recovered(StoreModel.contents(recovered));
+            known.recovered(Keys.contents(recovered));
             return (int) recovered.stats().keys();
         } catch (AssertionError e) {
             throw new AssertionError(state.toString(), e);
@@ -124,7 +123,7 @@ class WriteGroupCrashTest {
         }
         directory.open(forcing);
         answers.forEach(CompletableFuture::join);
-        assertEquals(history.now(), StoreModel.contents(store));
+        assertEquals(history.now(), Keys.contents(store));
         store.close();
     }
 }
