@@ -20,6 +20,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -135,10 +136,10 @@ final class HiddenKeys {
     }
 
     /** Leaves out the keys whose removal from the keydir would take an undo entry. */
-    void withhold(SeenRecords seen, ReadPath reads, KeydirUpdater keydir) {
+    void withhold(Function<Purge.Part, SeenRecords> seen, ReadPath reads, KeydirUpdater keydir) {
         Location at = new Location();
         puts.removeIf(put -> {
-            if (!seen.include(put.key, put.sequence) || !isInKeydir(put, reads, at)) {
+            if (!seen.apply(put.part).include(put.key, put.sequence) || !isInKeydir(put, reads, at)) {
                 return false;
             }
             Drop older = put.part.older;

@@ -5,6 +5,7 @@ import io.stave.engine.drop.Purge.Phase;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.log.EngineContext;
 import io.stave.engine.query.Queries;
+import io.stave.engine.query.snapshot.SeenRecords;
 import io.stave.engine.query.snapshot.Snapshots;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.write.KeydirUpdater;
@@ -119,7 +120,8 @@ final class Pass {
         try {
             HiddenKeys step = HiddenKeys.find(context.queries.keys(), purge, stepKeys);
             if (!policy.ignoresSnapshots(purge)) {
-                step.withhold(snapshots.seenBefore(purge.oldest().sequence()), reads, context.keydir);
+                SeenRecords seen = snapshots.seenBefore(purge.oldest().sequence());
+                step.withhold(part -> seen, reads, context.keydir);
             }
             if (!take(purge, step)) {
                 return false;

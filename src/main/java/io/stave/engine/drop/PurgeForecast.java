@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /** Walks the unfinished drops like a purge, but only adds up what one would turn into garbage. */
@@ -24,10 +25,12 @@ final class PurgeForecast {
         Set<Long> homes = new HashSet<>();
         for (Purge purge : PurgeQueue.combine(drops)) {
             purge.begin(new Delegation(Long.MAX_VALUE));
-            SeenRecords seen = queries.snapshots().seenBefore(purge.newest().sequence());
+            // Unlike in a real purge, a snapshot may be between two of these drops.
+            Map<Purge.Part, SeenRecords> seen = new HashMap<>();
+            purge.parts().forEach(part -> seen.put(part, queries.snapshots().seenBefore(part.drop.sequence())));
             while (!purge.isPostponed() && purge.phase() != Purge.Phase.FINISHED) {
                 HiddenKeys step = HiddenKeys.find(queries.keys(), purge, stepKeys);
-                step.withhold(seen, reads, keydir);
+                step.withhold(part -> Objects.requireNonNull(seen.get(part)), reads, keydir);
                 step.addLiveBytes(reads, garbage);
                 purge.wrote(step);
             }

@@ -353,7 +353,7 @@ final class RebuildInspection {
     /** The new epoch and the unknown retention state reject all earlier resume tokens (I14). */
     private Manifest manifest() {
         Set<StoreId> stores = new LinkedHashSet<>();
-        long lastSequence = drops.keySet().stream().reduce(seen.max(), Math::max);
+        long lastSequence = drops.keySet().stream().reduce(Math.max(seen.max(), lastDropSequence), Math::max);
         long lastId = files.lastId();
         if (merged != null) {
             stores.add(merged.storeId());

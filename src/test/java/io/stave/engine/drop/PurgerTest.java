@@ -24,6 +24,9 @@ import io.stave.engine.common.IndexSettings;
 import io.stave.engine.common.Scheduler;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.repair.SimulatedRepair;
+import io.stave.engine.segments.MergedFile;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
@@ -364,6 +367,36 @@ class PurgerTest extends DropStores {
             store.merge();
             assertTrue(ended.get());
             assertEquals(0, store.stats().space().deadBytes());
+        }
+    }
+
+    @Test
+    void planCountsTheKeysOfADropThatOverlapsOneAfterASnapshot() {
+        try (Stave store = open()) {
+            store.snapshot();
+            fill(store, "a", 100, 100);
+            store.dropPrefix(bytes("a"));
+            store.snapshot();
+            store.dropPrefix(bytes("az"));
+            assertTrue(store.planMerge().reclaimableBytes() > 100 * 100);
+        }
+    }
+
+    /** A rebuild skips 2^36 sequences, so that end is far above all other records. */
+    @Test
+    void manifestCanBeRebuiltAgainWhenOnlyTheEndOfADropWasWrittenSince() throws IOException {
+        try (Stave store = open()) {
+            store.put(bytes("b"), new byte[1]);
+            store.dropPrefix(bytes("a"));
+        }
+        for (int i = 0; i < 2; i++) {
+            disk.delete(ManifestFile.NAME);
+            disk.delete(MergedFile.NAME);
+            SimulatedRepair.run(disk, new SimulatedDirectory());
+            try (Stave store = open()) {
+                purge(store);
+                assertEquals(List.of("b"), keys(store));
+            }
         }
     }
 }
