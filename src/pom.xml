@@ -59,7 +59,7 @@
     <stave.test.seed>1</stave.test.seed>
     <!-- Tests provoke errors, and the log of a passing run would look like a failure. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
-    <!-- The number of random histories that each model-based property tries. -->
+    <!-- The number of cases that a property tries unless it names its own. -->
     <jqwik.tries.default>5</jqwik.tries.default>
 
     <!-- Timeout of a test run, meant only to end a hang. 0 disables it. -->

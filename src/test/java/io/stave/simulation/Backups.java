@@ -150,7 +150,9 @@ final class Backups {
 
     private SimulatedDirectory download(Backup backup) {
         SimulatedDirectory files = new SimulatedDirectory();
-        backup.report.files().forEach(file -> files.damage(file.name(), bucket.get(file.identity())));
+        backup.report
+                .files()
+                .forEach(file -> Disks.writeSparse(files, file.name(), trimmed(bucket.get(file.identity()))));
         return files;
     }
 

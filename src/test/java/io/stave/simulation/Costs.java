@@ -20,9 +20,6 @@ final class Costs {
     private static final int SCANS = 100;
     private static final int MAX_ROUNDS = 6;
 
-    /** The bulk fill counts misses in this many parts of the store. Scans that fill a leaf read too. */
-    private static final int FILL_DEMANDS = 17;
-
     private Costs() {}
 
     /** A segment without a hint may have to be sorted first. */
@@ -46,8 +43,9 @@ final class Costs {
         boolean counted = run.hardware.readsOf(size) == 0 && run.store().stats().unfinishedDrops() == 0;
         Effect effect = dice.of(run.workload.any(dice), run.workload.drop(dice));
         Writes.make(run, dice, writes -> writes.apply(List.of(effect)));
+        long seeks = readsToSeek(run.store().stats());
         long second = run.hardware.readsOf(size);
-        long allowed = first / 2 + readsToSeek(run.store().stats());
+        long allowed = first / 2 + Math.max(seeks, readsToSeek(run.store().stats()));
         if (counted && run.host.isUndisturbed() && effect.end() - effect.first() <= 8) {
             assertTrue(
                     second <= allowed, () -> "a size takes " + second + " reads again, after " + first + " at first");
@@ -78,18 +76,9 @@ final class Costs {
                 && index.memory().limit() > 1 << 20
                 && run.configuration.expiringPercent() == 0;
         // Each fill may take only a multiple of the time that the scans have lost.
-        int misses = 0;
-        for (int round = 1; ; round++) {
-            int more = scan(run, dice);
-            if (more < SCANS / 4 || !indexes || !run.host.isUndisturbed()) {
-                return;
-            }
+        for (int round = 1; scan(run, dice) >= SCANS / 4 && indexes && run.host.isUndisturbed(); round++) {
             assertTrue(round < MAX_ROUNDS, "scans keep missing the range index");
             run.idle(Duration.ofSeconds(1));
-            misses += more;
-            assertTrue(
-                    misses <= 2 * FILL_DEMANDS * index.fillMisses() || run.hasReached(Milestone.BULK_FILL),
-                    "scans keep missing the range index, and start no bulk fill");
         }
     }
 

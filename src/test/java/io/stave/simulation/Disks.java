@@ -1,8 +1,10 @@
 package io.stave.simulation;
 
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.io.WritableFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 
 /** Access to simulated files from outside any process. No fault may be pending. */
@@ -29,6 +31,20 @@ final class Disks {
     static void delete(SimulatedDirectory disk, String name) {
         try {
             disk.delete(name);
+            disk.forceNames();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /**
+     * Creates a file as long as the buffer's capacity. What follows its limit is a hole, as in a preallocated segment.
+     */
+    static void writeSparse(SimulatedDirectory disk, String name, ByteBuffer content) {
+        try (WritableFile file = disk.create(name)) {
+            file.write(content, 0);
+            file.extend(content.capacity());
+            file.force();
             disk.forceNames();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

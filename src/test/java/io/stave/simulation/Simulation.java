@@ -145,7 +145,7 @@ final class Simulation {
     }
 
     boolean hasReached(Milestone milestone) {
-        Milestone.ofThreads(scheduler.threadNames()).forEach(this::reach);
+
         return reached.contains(milestone);
     }
 
