@@ -39,6 +39,7 @@ public final class KeydirUpdater {
     // Leader only.
     private boolean loading;
     private final Location previous = new Location();
+    private final Location found = new Location();
     private long garbage;
     private boolean firstExpires;
 
@@ -132,7 +133,7 @@ public final class KeydirUpdater {
         }
         boolean saved = loading && findSaved(high, low, key);
         boolean replaced = keydir.put(high, low, key, segment.handle(), offset, length, flags, previous);
-        listener.put(high, low, key, replaced || saved ? previous : null, expiry);
+        listener.put(high, low, key, seenBefore(saved, replaced), expiry);
         if (replaced) {
             if (previous.segment == segment.handle()) {
                 superseded.accept(previous.offset);
@@ -150,15 +151,27 @@ public final class KeydirUpdater {
         segment.addTombstone(length);
         boolean saved = loading && findSaved(high, low, key);
         boolean removed = keydir.remove(high, low, key, previous);
-        if (removed || saved) {
-            listener.removed(high, low, key, previous);
+        Location seen = seenBefore(saved, removed);
+        if (seen != null) {
+            listener.removed(high, low, key, seen);
         }
         if (removed) {
             removePrevious(null);
         }
     }
 
-    /** Called before each group. A keydir that is loading does not report what a write replaces in its image. */
+    /**
+     * Returns the record that readers saw before a write. What a loading keydir reports as replaced is no guide: it
+     * omits the image, and includes replayed copies that the image overrules.
+     */
+    private @Nullable Location seenBefore(boolean wasFound, boolean replaced) {
+        if (loading) {
+            return wasFound ? found : null;
+        }
+        return replaced ? previous : null;
+    }
+
+    /** Called before each group. */
     void keydirIsLoading(boolean stillLoading) {
         loading = stillLoading;
     }
@@ -167,7 +180,7 @@ public final class KeydirUpdater {
     private boolean findSaved(long high, int low, Key key) {
         int slot = epoch.enter();
         try {
-            return keydir.find(high, low, key, previous);
+            return keydir.find(high, low, key, found);
         } finally {
             epoch.exit(slot);
         }

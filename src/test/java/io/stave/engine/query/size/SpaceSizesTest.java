@@ -18,7 +18,10 @@ import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.RealDirectory;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
@@ -34,6 +37,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -265,5 +269,29 @@ class SpaceSizesTest {
         directory.remove(rule);
         assertEquals(1000, table.size());
         assertImmediateSize(1000);
+    }
+
+    @Test
+    void replayedCopyOfADeletedKeyIsNotCountedAsReplaced() {
+        SimulatedDirectory disk = new SimulatedDirectory();
+        GateDirectory gate = new GateDirectory(new SimulatedProcess(disk));
+        byte[] key = {1};
+        try (Stave merging = Engine.open(gate, Options.defaults(), true)) {
+            merging.put(key, new byte[500]);
+            merging.put(key, new byte[500]);
+            AtomicBoolean copied = new AtomicBoolean();
+            gate.rule((operation, name, position, length) -> {
+                if (operation == FileOp.FORCE && name.equals(SegmentNames.segment(2)) && !copied.getAndSet(true)) {
+                    merging.delete(key);
+                    StoreInternals.saveImage(merging);
+                }
+            });
+            merging.merge();
+        }
+        try (Stave loading = Engine.open(disk, Options.defaults(), true)) {
+            assertEquals(0, loading.range(null, null).count());
+            loading.put(key, new byte[1]);
+            assertEquals(1, loading.range(null, null).count());
+        }
     }
 }
