@@ -126,8 +126,8 @@ final class SegmentDiscovery {
     }
 
     /**
-     * The ids of hints that follow all segments, and name a store that wrote none of them. Either they are foreign, or
-     * a restored store has lost all that it wrote.
+     * The ids of hints whose store wrote none of the segments. Either they are foreign, or a restored store has lost
+     * all that it wrote, or all that it inherited.
      */
     List<Long> hintedOnly() {
         return hintedOnly;
@@ -220,7 +220,7 @@ final class SegmentDiscovery {
                 destroyed.add(id);
             }
         } catch (NoSuchFileException e) {
-            if (hint != null && id > writers.lastKey()) {
+            if (hint != null) {
                 hintedOnly.add(id);
             }
         }

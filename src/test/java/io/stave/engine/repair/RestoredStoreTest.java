@@ -20,8 +20,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** A store from a checkpoint, in which no segment has its own store id. */
+/** A store from a checkpoint, whose first segments have the id of another store. */
 class RestoredStoreTest {
 
     private static final Options OPTIONS =
@@ -54,17 +56,18 @@ class RestoredStoreTest {
         }
     }
 
-    @Test
-    void rebuildReportsTheLossOfItsOnlyOwnSegment() throws IOException {
-        String own;
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void rebuildReportsTheLossOfTheOnlyInheritedOrOwnSegment(int index) throws IOException {
+        String lost;
         try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, true)) {
             store.put(Keys.key(2), new byte[100]);
-            own = store.stats().segments().get(1).fileName();
+            lost = store.stats().segments().get(index).fileName();
         }
-        disk.delete(own);
+        disk.delete(lost);
         disk.delete(ManifestFile.NAME);
         Rebuild rebuild = SimulatedRepair.run(disk, new SimulatedDirectory()).rebuild();
         assertEquals(1, rebuild.missingSegments());
-        assertTrue(rebuild.warnings().toString().contains("segments are missing: " + own), rebuild::toString);
+        assertTrue(rebuild.warnings().toString().contains("segments are missing: " + lost), rebuild::toString);
     }
 }
