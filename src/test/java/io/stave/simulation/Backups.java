@@ -163,7 +163,7 @@ final class Backups {
         }
         Backup backup = dice.among(backups);
         long from = run.millis();
-        read("the backup at " + backup.report.version(), download(backup))
+        read("the backup of v" + backup.report.version(), download(backup))
                 .check(Window.of(backup.state, from, run.millis()));
     }
 
@@ -176,12 +176,12 @@ final class Backups {
         Backup backup = dice.oneIn(2) ? backups.get(0) : dice.among(backups);
         SimulatedDirectory files = download(backup);
         if (dice.oneIn(2)) {
-            run.log("restore the backup at " + backup.report.version());
+            run.log("restore the backup of v" + backup.report.version());
             SimulatedDirectory restored = new SimulatedDirectory();
             SimulatedRestore.run(run.host.access(files), run.host.access(restored));
             files = restored.afterCrash(CrashState.syncedOnly());
         } else {
-            run.log("download the backup at " + backup.report.version());
+            run.log("download the backup of v" + backup.report.version());
         }
         run.host.close(dice);
         continueOn(files, backup.state, dice);
@@ -208,7 +208,7 @@ final class Backups {
         run.history.restart(state);
         run.host.replaceDisk(files);
         run.host.open(dice);
-        run.check(store -> run.reads.all("the store", store));
+        run.check(store -> run.reads.all("read all", store));
     }
 
     void forgetTarget() {

@@ -23,6 +23,8 @@ final class Campaign {
         Scenario scenario = Scenario.of(seed);
         Simulation.Result result = Simulation.run(scenario);
         if (result.failure() != null) {
+            System.out.println(
+                    "Seed " + seed + " fails after " + this + (SHRINKS ? ". Shrinking it may take minutes" : ""));
             Failure failure = new Failure(scenario, result);
             throw (SHRINKS ? failure.shrink() : failure).toError();
         }

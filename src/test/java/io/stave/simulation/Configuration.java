@@ -107,8 +107,8 @@ record Configuration(
     static String describe(Options options, EngineSettings settings) {
         IndexSettings index = settings.index();
         return String.format(
-                "%s, segments of %d, blobs above %d, %s, %s merges, image from %d keys, drop steps of %d,"
-                        + " index of %d, bulk fill %b, view %b, dead ranges %b, locations %b",
+                "%s, segments of %d, blobs above %d, compression %s, %s merges, image from %d keys, drop steps of %d,"
+                        + " index of %d, bulk fill %b, sorted view %b, dead ranges %b, locations %b",
                 options.durability(),
                 options.segmentLength(),
                 options.blobThreshold(),

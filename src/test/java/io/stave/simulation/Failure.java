@@ -58,6 +58,9 @@ record Failure(Scenario scenario, Simulation.Result result) {
         return new AssertionError(
                 result.failure() + "\nRepeat with: mvn verify -Dcampaign=StoreSimulationReplay -Dstave.simulation="
                         + scenario + "\n" + scenario.configuration() + "\n"
+                        + (log.size() > MAX_LINES
+                                ? "(the last " + MAX_LINES + " lines; that command prints all)\n"
+                                : "")
                         + String.join("\n", log.subList(Math.max(0, log.size() - MAX_LINES), log.size())),
                 result.failure());
     }

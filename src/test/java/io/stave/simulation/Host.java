@@ -331,7 +331,7 @@ final class Host implements StoreListener {
         if ((powerFails && process.isDead()) || disk.failures() > 0) {
             CrashState state =
                     dice.of(CrashState.syncedOnly(), CrashState.random(dice.seed()), CrashState.random(dice.seed()));
-            run.log("the machine restarts, with the unsynced operations " + state);
+            run.log("the machine restarts, and keeps of the unsynced file operations:  " + state);
             run.reader.close();
             disk = disk.afterCrash(state);
         }

@@ -43,21 +43,23 @@ class OperationCoverageTest {
             BlobWriter.class,
             BlobUpload.class);
 
-    /** The reason for each group of exempt operations. */
+    /** The reason for each group of exempt operations, which are named by the type that declares them. */
     private static final Map<String, String> EXEMPT = Map.of(
             "takes a path; the simulation calls the same code with a simulated directory",
             "Stave.open Stave.openReadOnly Stave.checkpoint Stave.checkpointAsync Stave.checkpointCopy Stave.restore",
             "only encodes keys or values for an operation that the simulation calls",
-            "space spaces typed on drop getOrDefault increment",
+            "Stave.space Stave.typed Stave.increment ReadView.space ReadView.spaces KeySpaceReader.typed Batch.drop"
+                    + " Transaction.on Transaction.drop Transaction.getOrDefault Transaction.increment",
             "is what runInTransaction calls",
             "Stave.transaction",
             "does not touch the store",
             "Batch.store Batch.count Batch.conditions Batch.bytes Batch.isEmpty Batch.clear Changes.storeId"
                     + " BlobWriter.length BlobReader.inBlob BlobReader.write BlobReader.truncate",
             "adapts an operation that the simulation calls to an interface of the JDK",
-            "stream iterator BlobReader.transferTo",
+            "BlobReader.stream BlobReader.transferTo BlobWriter.stream Range.Cursor.iterator"
+                    + " Snapshot.Cursor.iterator Snapshot.Cursor.stream",
             "needs lasting damage in an open store, which DamageTest has",
-            "skipDamage");
+            "Range.Cursor.skipDamage Snapshot.Cursor.skipDamage");
 
     @Test
     void everyOperationIsSimulatedOrExempt() {
@@ -70,16 +72,19 @@ class OperationCoverageTest {
             Set<String> called = calledOn(type, simulation);
             for (Method method : type.getMethods()) {
                 String name = method.getName();
-                String qualified = type.getName().replace("io.stave.", "").replace('$', '.') + "." + name;
+                String qualified = method.getDeclaringClass()
+                                .getName()
+                                .replace("io.stave.", "")
+                                .replace('$', '.') + "." + name;
                 if (isOperation(method) && !called.contains(name)) {
-                    unused.removeAll(List.of(name, qualified));
-                    if (!exempt.contains(name) && !exempt.contains(qualified)) {
+                    unused.remove(qualified);
+                    if (!exempt.contains(qualified)) {
                         missing.add(qualified);
                     }
                 }
             }
         }
-        assertEquals(Set.of(), missing, "add these to an Operation, or give a reason");
+        assertEquals(Set.of(), missing, "call these in an Operation, or list them in EXEMPT with a reason");
         assertEquals(Set.of(), unused, "exemptions that are not needed");
     }
 

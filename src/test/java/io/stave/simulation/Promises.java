@@ -80,7 +80,8 @@ final class Promises {
                 .map(SegmentStats::id)
                 .filter(id -> dice.oneIn(2))
                 .toList();
-        run.log("merge " + chosen);
+        run.log("merge "
+                + chosen.stream().map(id -> Long.toHexString(id) + ".seg").toList());
         Writes.make(run, dice, writes -> {
             try {
                 run.store().merge(run.store().planMerge(chosen).segmentIds());
@@ -226,7 +227,7 @@ final class Promises {
             }
             run.followers.catchUp(dice);
         }
-        run.check(store -> run.reads.all("the store", store));
+        run.check(store -> run.reads.all("read all", store));
         countsAgree(dice);
     }
 
@@ -304,7 +305,7 @@ final class Promises {
         run.host.restart(dice);
         run.host.heal();
         run.host.restartIfNeeded(dice);
-        run.check(store -> run.reads.all("the store", store));
+        run.check(store -> run.reads.all("read all", store));
         run.host.heal();
         run.host.close(dice);
         run.reader.close();

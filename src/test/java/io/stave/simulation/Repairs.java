@@ -76,7 +76,7 @@ final class Repairs {
             }
         }
         run.host.open(dice);
-        run.check(store -> run.reads.all("the store", store));
+        run.check(store -> run.reads.all("read all", store));
         run.promises.countsAgree(dice);
     }
 

@@ -5,8 +5,8 @@ import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Everything that determines a run. Its text is the seed, and after a colon the indexes of the steps, if some were
@@ -65,15 +65,26 @@ record Scenario(long seed, Configuration configuration, Set<Operation> operation
     }
 
     static Scenario parse(String text) {
-        String[] parts = text.split(":", 2);
-        Scenario whole = of(Long.parseLong(parts[0]));
-        return parts.length == 1
-                ? whole
-                : whole.with(Pattern.compile("\\d+")
-                        .matcher(parts[1])
-                        .results()
-                        .map(index -> whole.steps.get(Integer.parseInt(index.group())))
-                        .toList());
+        if (!text.matches("-?\\d{1,18}(:(\\d{1,9}(,\\d{1,9})*+)?)?")) {
+            throw new IllegalArgumentException("expected SEED or SEED:STEP,STEP, such as 7:2,11, got '" + text + "'");
+        }
+        String[] numbers = text.split("[:,]");
+        Scenario whole = of(Long.parseLong(numbers[0]));
+        return text.contains(":")
+                ? whole.with(Stream.of(numbers)
+                        .skip(1)
+                        .map(Integer::valueOf)
+                        .map(whole::step)
+                        .toList())
+                : whole;
+    }
+
+    private Step step(int index) {
+        if (index >= steps.size()) {
+            throw new IllegalArgumentException("seed " + seed + " has the steps 0 to " + (steps.size() - 1) + ", not "
+                    + index + ". Is it from another commit?");
+        }
+        return steps.get(index);
     }
 
     Scenario with(List<Step> some) {

@@ -19,9 +19,17 @@ class StoreSimulationCampaign {
         System.out.println("Simulating from seed " + first + " for " + seconds + " s");
         Campaign campaign = new Campaign();
         for (long seed = first; campaign.seconds() < seconds; seed++) {
+            long minute = campaign.seconds() / 60;
             campaign.run(seed);
+            if (campaign.seconds() / 60 > minute) {
+                System.out.println(campaign);
+            }
         }
-        System.out.println(campaign + "; not reached: " + campaign.missing());
+        System.out.println(campaign);
+        if (!campaign.missing().isEmpty()) {
+            System.out.println(
+                    "Not reached, which is normal below " + SECONDS_TO_REACH_EVERYTHING + " s: " + campaign.missing());
+        }
         assertTrue(
                 seconds < SECONDS_TO_REACH_EVERYTHING || campaign.missing().isEmpty(), "some states were not reached");
     }

@@ -2,6 +2,7 @@ package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
+import static org.junit.jupiter.api.Assertions.assertThrowsExactly;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.EnumSet;
@@ -56,6 +57,10 @@ class StoreSimulationTest {
         assertEquals("7:2,11", part.toString());
         assertEquals(part, Scenario.parse("7:2,11"));
         assertEquals(whole, Scenario.parse("7"));
+        assertEquals(whole.with(List.of()), Scenario.parse("7:"));
+        for (String text : List.of("", "12x", "7:abc", "7:2-5", "7:9999")) {
+            assertThrowsExactly(IllegalArgumentException.class, () -> Scenario.parse(text), text);
+        }
     }
 
     @Test

@@ -2,7 +2,9 @@ package io.stave.simulation;
 
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** What a read may return: for each key, what it holds in one of these states at some time in this interval. */
@@ -42,7 +44,10 @@ record Window(List<Value[]> states, long fromMillis, long toMillis) {
 
     String describe(int key) {
         long start = VirtualScheduler.START.toEpochMilli();
-        return states.stream().map(state -> state[key]).distinct().toList() + " at " + (fromMillis - start) + " to "
-                + (toMillis - start) + " ms";
+        return states.stream()
+                        .map(state -> Objects.toString(state[key], "absent"))
+                        .distinct()
+                        .collect(Collectors.joining(" or "))
+                + " at " + (fromMillis - start) + " to " + (toMillis - start) + " ms";
     }
 }

@@ -63,7 +63,7 @@ public final class OpenStoresExtension implements AfterEachCallback, AfterAllCal
         assertEquals(
                 List.of(),
                 open.stream().filter(REPORTED::add).toList(),
-                "a store is still open, with these locks and workers");
+                "the test has left a store open. Close it, or in @AfterAll if tests share it. Its lock and worker");
     }
 
     private static Object field(Class<?> type, String name, @Nullable Object instance) throws Exception {
