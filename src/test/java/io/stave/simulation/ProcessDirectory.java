@@ -4,6 +4,7 @@ import io.stave.engine.io.Fault.Call;
 import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.SharedSync;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
@@ -25,6 +26,7 @@ final class ProcessDirectory implements StoreDirectory {
     private final SimulatedDirectory disk;
     private final Hardware hardware;
     private final Map<Object, String> open = new IdentityHashMap<>();
+    private final SharedSync namesSync = new SharedSync(this::syncNames); // as in a real directory
     private long callsLeft = Long.MAX_VALUE;
 
     ProcessDirectory(SimulatedDirectory disk, Hardware hardware) {
@@ -126,6 +128,10 @@ final class ProcessDirectory implements StoreDirectory {
 
     @Override
     public void forceNames() throws IOException {
+        namesSync.force();
+    }
+
+    private void syncNames() throws IOException {
         enter(Call.FORCE_NAMES, "", 0);
         disk.forceNames();
     }

@@ -54,6 +54,8 @@ public final class RealDirectory implements StoreDirectory {
     /** The directory's own channel, for fsync. Null on Windows. */
     private final @Nullable PositionalChannel directoryChannel;
 
+    private final SharedSync namesSync = new SharedSync(this::syncNames);
+
     /** The most recently acquired lock, which must still be held for any modification. */
     private volatile @Nullable ProcessLock lock;
 
@@ -328,6 +330,10 @@ public final class RealDirectory implements StoreDirectory {
     @Override
     public void forceNames() throws IOException {
         ensureOpen();
+        namesSync.force();
+    }
+
+    private void syncNames() throws IOException {
         if (directoryChannel != null) {
             directoryChannel.force(true);
         }
