@@ -11,7 +11,9 @@ import io.stave.StoreFullException;
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.ImageChecks;
@@ -25,8 +27,10 @@ import io.stave.engine.support.TestClock;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -56,6 +60,9 @@ final class RecoveryChecker {
 
     /** Whether the disk is so small that it may be full. */
     private final boolean tight;
+
+    /** The files with the tombstones of expired blobs, whose ids differ between recoveries. */
+    private final Set<String> writtenBySweeps = new HashSet<>();
 
     private RecoveryChecker(SimulatedDirectory left, long now) {
         this.left = left;
@@ -203,12 +210,19 @@ final class RecoveryChecker {
     }
 
     /** Returns per-segment statistics after a sweep, since a sweep may have run before the crash. */
-    private static List<String> segmentStats(Stave store) {
+    private List<String> segmentStats(Stave store) {
+        List<Long> before =
+                store.stats().segments().stream().map(SegmentStats::id).toList();
         store.planMerge();
         List<String> segmentStats = new ArrayList<>();
         for (SegmentStats segment : store.stats().segments()) {
-            segmentStats.add(segment.fileName() + ": " + segment.length() + " bytes, live " + segment.liveBytes()
-                    + ", rest " + (segment.deadBytes() + segment.tombstoneBytes()));
+            if (!before.contains(segment.id())) {
+                writtenBySweeps.addAll(List.of(segment.fileName(), HintFile.name(segment.id())));
+            }
+            if (!writtenBySweeps.contains(segment.fileName())) {
+                segmentStats.add(segment.fileName() + ": " + segment.length() + " bytes, live " + segment.liveBytes()
+                        + ", rest " + (segment.deadBytes() + segment.tombstoneBytes()));
+            }
         }
         return segmentStats;
     }
@@ -221,14 +235,20 @@ final class RecoveryChecker {
                 assertTrue(Arrays.equals(once.content(name), twice.content(name)), name + " has changed");
             }
         }
-        assertEquals(
-                ManifestFile.read(once).segments(), ManifestFile.read(twice).segments());
+        assertEquals(recoveredSegments(once), recoveredSegments(twice));
+    }
+
+    private List<ListedSegment> recoveredSegments(SimulatedDirectory directory) throws IOException {
+        return ManifestFile.read(directory).segments().stream()
+                .filter(segment -> !writtenBySweeps.contains(SegmentNames.segment(segment.id())))
+                .toList();
     }
 
     private List<String> sameEachTime(SimulatedDirectory directory) throws IOException {
         return directory.list().stream()
                 .filter(name ->
                         !name.equals(RESERVE) && !name.equals(MergedFile.NAME) && !(tight && name.endsWith(".hint")))
+                .filter(name -> !writtenBySweeps.contains(name))
                 .toList();
     }
 
