@@ -55,6 +55,9 @@ public final class Sweeper {
     /** The minimum length of that pause. */
     private static final long UNSEALED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** The tombstones of this many blobs share one fsync. */
+    private static final int MAX_TOMBSTONES = 256;
+
     private final EngineContext store;
     private final KeydirUpdater keydirUpdater;
     private final WriteQueue queue;
@@ -167,6 +170,10 @@ public final class Sweeper {
                 segment.hint().readOrScan(walk);
             } finally {
                 walk.expired.flush(); // also for the readable part of a damaged segment
+                walk.writeTombstones();
+            }
+            if (walk.incomplete) {
+                return;
             }
             earliest = walk.earliest;
             if (sealed) {
@@ -184,6 +191,8 @@ public final class Sweeper {
         }
     }
 
+    private record ExpiredBlob(long high, int low, KeyBytes key, Location at, long sequence) {}
+
     /** One pass over the records of a segment. It looks up only the keys that have expired since the previous pass. */
     private final class Walk implements HintVisitor {
         private final Segment segment;
@@ -191,7 +200,11 @@ public final class Sweeper {
         private final long now;
         private final ExpiryHistogram later = new ExpiryHistogram();
         private final KeyLookups expired = new KeyLookups(store, this::remove);
+        private final List<ExpiredBlob> blobs = new ArrayList<>();
         private long earliest = Segment.NO_EXPIRY;
+
+        /** Whether a key of a blob was present again, so that the next sweep must repeat its batch. */
+        private boolean incomplete;
 
         /** No live record of the segment expires before {@code from}. */
         Walk(Segment segment, long from, long now) {
@@ -221,32 +234,37 @@ public final class Sweeper {
             if (current != null
                     && current.segment == segment.handle()
                     && current.offset == entries.entry(index).offset()) {
-                if ((current.flags & Location.BLOB) != 0 && writeTombstone(key)) {
+                long sequence = entries.entry(index).sequence();
+                if ((current.flags & Location.BLOB) == 0) {
+                    keydirUpdater.expire(entries.high(index), entries.low(index), key, current, sequence);
                     return;
                 }
-                keydirUpdater.expire(
-                        entries.high(index),
-                        entries.low(index),
-                        key,
-                        current,
-                        entries.entry(index).sequence());
+                byte[] bytes = new byte[key.length()];
+                key.copyTo(bytes);
+                Location at = new Location();
+                at.set(current.segment, Location.pack(current.offset, current.length, current.flags));
+                blobs.add(new ExpiredBlob(entries.high(index), entries.low(index), KeyBytes.of(bytes), at, sequence));
+                if (blobs.size() == MAX_TOMBSTONES) {
+                    writeTombstones();
+                }
             }
         }
 
-        /** Returns false if the disk has no room for it, so that the blob has to go first. */
-        private boolean writeTombstone(KeySlice key) {
-            byte[] bytes = new byte[key.length()];
-            key.copyTo(bytes);
-            WriteRequest request = WriteRequest.purge(List.of(KeyBytes.of(bytes)), store.reads());
+        /** If the disk has no room for them, the blobs go without. */
+        private void writeTombstones() {
+            if (blobs.isEmpty()) {
+                return;
+            }
+            WriteRequest request =
+                    WriteRequest.purge(blobs.stream().map(ExpiredBlob::key).toList(), store.reads());
             try {
                 long unused = queue.write(request);
+                incomplete |= !request.applied();
             } catch (StoreFullException e) {
-                return false;
+                blobs.forEach(blob -> keydirUpdater.expire(blob.high, blob.low, blob.key, blob.at, blob.sequence));
+            } finally {
+                blobs.clear();
             }
-            if (!request.applied()) {
-                earliest = from; // the clock may have been set back meanwhile
-            }
-            return true;
         }
 
         /** The expiry is in the future, so a negative difference means overflow. */

@@ -214,4 +214,22 @@ class BlobChangesTest {
             assertTrue(failed.get());
         }
     }
+
+    @Test
+    void blobsThatExpireTogetherShareAnFsync() throws IOException {
+        GateDirectory gate = new GateDirectory(disk);
+        try (Stave store = Engine.open(gate, options, true)) {
+            for (byte key = 0; key < 20; key++) {
+                store.put(
+                        new byte[] {key},
+                        new byte[2000],
+                        WriteOptions.defaults().timeToLive(Duration.ofMillis(1)));
+            }
+            clock.advance(1);
+            int before = gate.count(GateDirectory.FileOp.FORCE, GateDirectory::segment);
+            store.planMerge();
+            assertEquals(List.of(), blobFiles());
+            assertEquals(before + 1, gate.count(GateDirectory.FileOp.FORCE, GateDirectory::segment));
+        }
+    }
 }
