@@ -213,15 +213,6 @@ public final class History {
                 event -> event.with(written -> new Written(written.key, written.cell.at(clock.getAsLong()))));
     }
 
-    /** Checks {@code found} after the clock was set back, when expired values may have reappeared. */
-    void clockWasSetBack(Map<Integer, ModelValue> found) {
-        Map<Integer, KeyModel> state = state();
-        if (!agrees(state, found)) {
-            throw new AssertionError("the clock was set back:\nfound    " + found + "\nexpected " + state);
-        }
-        after(state, found).forEach(this::know);
-    }
-
     /**
      * Applies an observation of the running store to the key's newest acknowledged write only; a crash may reveal more
      * about earlier ones.
