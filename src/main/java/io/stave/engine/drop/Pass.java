@@ -1,6 +1,7 @@
 package io.stave.engine.drop;
 
 import io.stave.CorruptionException;
+import io.stave.StoreFullException;
 import io.stave.engine.drop.Purge.Phase;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.log.EngineContext;
@@ -44,6 +45,7 @@ final class Pass {
             Runnable ensureOpen) {}
 
     private final Context context;
+    private final WaitPolicy.Mode mode;
     private final WaitPolicy policy;
     private final ReadPath reads;
     private final Snapshots snapshots;
@@ -59,6 +61,7 @@ final class Pass {
 
     Pass(Context context, WaitPolicy.Mode mode) {
         this.context = context;
+        this.mode = mode;
         this.reads = context.store.reads();
         this.snapshots = context.queries.snapshots();
         this.policy = new WaitPolicy(context.store, snapshots, context.automaticMerges, mode);
@@ -187,7 +190,14 @@ final class Pass {
         if (finished.isEmpty() || (moreWork && unfinished > DropLimit.MAX_COUNT && finished.size() < enough)) {
             return false;
         }
-        tombstones.end(finished);
+        try {
+            tombstones.end(finished);
+        } catch (StoreFullException e) {
+            if (moreWork || mode == WaitPolicy.Mode.BEFORE_MERGE) {
+                return false; // releases and merges make room for them
+            }
+            throw e;
+        }
         finished.clear();
         context.madeGarbage.run(); // their homes can be merged now
         return true;

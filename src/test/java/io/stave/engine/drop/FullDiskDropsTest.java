@@ -171,4 +171,23 @@ class FullDiskDropsTest extends DropStores {
             assertMergeFreesTheDisk(store, 0);
         }
     }
+
+    @Test
+    void mergeWorksIfTheEndOfADropDoesNotFit() {
+        try (Stave store = open(SMALL)) {
+            fillDisk(store, "a", 20);
+            Batch drops = new Batch().dropPrefix(bytes("a"));
+            for (int i = 0; i < 20; i++) {
+                drops.dropPrefix(key("none", i));
+            }
+            store.apply(drops);
+            assertThrows(StoreFullException.class, () -> {
+                while (true) {
+                    store.apply(new Batch().delete(bytes("x")));
+                }
+            });
+
+            assertMergeFreesTheDisk(store, 0);
+        }
+    }
 }
