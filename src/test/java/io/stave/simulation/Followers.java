@@ -128,7 +128,7 @@ final class Followers {
                 return false;
             } catch (CorruptionException e) {
                 // A writer that has stopped appends no sync marker, so its readers cannot learn why a blob is gone.
-                if (!usesReader || !run.host.needsRestart()) {
+                if (!usesReader || !run.host.needsRestart() || !Host.isMissingBlob(e)) {
                     run.host.excuse(e);
                 }
                 pause();

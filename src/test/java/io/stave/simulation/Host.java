@@ -219,7 +219,11 @@ final class Host implements StoreListener {
         return run.history.latestMillis() > 0
                 && (!isSpaceAmple() || run.includes(Operation.CROWDED_DISK) || run.hasReached(Milestone.REPAIRED))
                 && run.configuration.expiringPercent() > 0
-                && e.getMessage().matches(".*\\.blob( is missing|: no such file).*");
+                && isMissingBlob(e);
+    }
+
+    static boolean isMissingBlob(StaveException e) {
+        return e.getMessage().matches(".*\\.blob( is missing|: no such file).*");
     }
 
     /** Records a write that has thrown. */

@@ -23,6 +23,7 @@ import java.util.stream.Stream;
 final class Inspectors {
 
     private final Path directory;
+    private boolean comparedHints;
 
     private Inspectors(Path directory) {
         this.directory = directory;
@@ -39,20 +40,27 @@ final class Inspectors {
         long keys = Stream.of(run.history.current()).filter(Objects::nonNull).count();
         // On a thread that is not controlled, since real files have real threads. The simulation stands still.
         try {
-            Background.start(() -> inspect(files, keys)).join();
+            boolean[] compared = {false};
+            Background.start(() -> {
+                        compared[0] = inspect(files, keys);
+                    })
+                    .join();
+            run.reachIf(compared[0], Milestone.HINTS_COMPARED);
         } catch (Exception e) {
             throw new AssertionError(e);
         }
-        run.reach(Milestone.COMMANDS_RAN);
     }
 
-    private static void inspect(SimulatedDirectory files, long keys) throws IOException {
+    /** Returns whether {@code hint show} has printed any live bytes. */
+    private static boolean inspect(SimulatedDirectory files, long keys) throws IOException {
         Path directory = Files.createTempDirectory("stave-simulation");
         try {
             for (String name : files.list()) {
                 Files.write(directory.resolve(name), files.content(name));
             }
-            new Inspectors(directory).compare(keys);
+            Inspectors inspectors = new Inspectors(directory);
+            inspectors.compare(keys);
+            return inspectors.comparedHints;
         } finally {
             for (String name : files.list()) {
                 Files.deleteIfExists(directory.resolve(name));
@@ -74,6 +82,7 @@ final class Inspectors {
                 "the live bytes in 'stave info'");
         for (String hint : hints.split("\"segment\"")) {
             for (long shown : numbers(hint, "liveBytes")) { // none for a segment that the MANIFEST does not list
+                comparedHints = true;
                 long id = numbers(hint, "id").get(0);
                 assertEquals(live.getOrDefault(id, 0L), shown, () -> "the live bytes in 'hint show' " + id);
             }

@@ -41,7 +41,7 @@ enum Milestone {
     REPAIRED,
     MANIFEST_REBUILT,
     REPAIR_LOST_KEYS,
-    COMMANDS_RAN;
+    HINTS_COMPARED;
 
     /** The thread whose work shows it, if any. */
     private final String thread;

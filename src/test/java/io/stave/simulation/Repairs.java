@@ -204,10 +204,11 @@ final class Repairs {
                 try {
                     Entry entry = copy.getEntry(run.keys.key(key));
                     if (entry != null && Value.of(entry).isExpiredAt(run.millis())) {
+                        assertTrue(run.workload.wasWritten(key, entry.value()), "a value that was never written");
                         state[key] = Value.of(entry);
                     }
                 } catch (StoreIOException e) {
-                    run.trace(e::toString); // its blob is gone
+                    assertTrue(Host.isMissingBlob(e) || e.getMessage().contains("Refresh it"), e::toString);
                 }
             }
         }
@@ -313,7 +314,7 @@ final class Repairs {
                 entry = repaired.getEntry(run.keys.key(key));
             } catch (CorruptionException e) {
                 // A truncated write may have replaced a blob, whose record is back without it.
-                if (repaired.recoveryReport().cuts().isEmpty()) {
+                if (repaired.recoveryReport().cuts().isEmpty() || !Host.isMissingBlob(e)) {
                     run.host.excuse(e);
                 }
                 repaired.delete(run.keys.key(key));

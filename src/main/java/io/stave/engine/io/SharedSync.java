@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.io.IOException;
@@ -22,8 +23,11 @@ public final class SharedSync {
     private final Mutex mutex = new Mutex(LockRank.FILE);
     private final AtomicLong started = new AtomicLong();
 
-    // Guarded by the mutex: the number of the last fsync that has succeeded, and the first failure.
+    /** The number of the last fsync that has succeeded. */
+    @GuardedBy("mutex")
     private long succeeded;
+
+    @GuardedBy("mutex")
     private @Nullable ForceFailedException failure;
 
     public SharedSync(Sync sync) {
