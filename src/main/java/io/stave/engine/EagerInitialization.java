@@ -29,6 +29,8 @@ final class EagerInitialization {
             "io.stave.TypedRange",
             "io.stave.WriteOptions",
             "io.stave.engine.events.JfrEvents",
+            "io.stave.engine.format.segment.RecordKind",
+            "io.stave.engine.format.segment.RecordKind$1",
             "io.stave.engine.query.range.CursorReadAhead",
             "io.stave.engine.read.VersionedValue",
             "io.stave.engine.transaction.Backend$Memory",

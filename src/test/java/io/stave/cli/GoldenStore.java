@@ -6,6 +6,7 @@ import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.manifest.StoreSecret;
 import io.stave.engine.format.segment.Digest;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentLink;
 import io.stave.engine.format.segment.SegmentNames;
@@ -88,7 +89,7 @@ final class GoldenStore {
         int flags = more | (expiry == 0 ? 0 : RecordFormat.EXPIRY);
         int at = bytes.position();
         int length = RecordFormat.length(keyBytes.length, valueBytes.length, expiry != 0);
-        RecordFormat.putHeader(bytes, at, RecordFormat.PUT, flags, sequence++, keyBytes.length, valueBytes.length);
+        RecordFormat.putHeader(bytes, at, RecordKind.PUT, flags, sequence++, keyBytes.length, valueBytes.length);
         if (expiry != 0) {
             RecordFormat.putExpiry(bytes, at, expiry);
         }
@@ -100,7 +101,7 @@ final class GoldenStore {
     private void delete(String key) {
         byte[] keyBytes = key.getBytes(StandardCharsets.ISO_8859_1);
         int at = bytes.position();
-        RecordFormat.putHeader(bytes, at, RecordFormat.TOMBSTONE, 0, sequence++, keyBytes.length, 0);
+        RecordFormat.putHeader(bytes, at, RecordKind.TOMBSTONE, 0, sequence++, keyBytes.length, 0);
         bytes.put(RecordFormat.keyOffset(at, 0), keyBytes);
         seal(at, RecordFormat.length(keyBytes.length, 0, false));
     }

@@ -247,7 +247,7 @@ final class Repairs {
         int at = SegmentHeader.LENGTH;
         while (at + RecordFormat.HEADER_LENGTH <= content.limit() && RecordFormat.hasValidHeader(content, at)) {
             int length = (int) RecordFormat.claimedLength(content, at);
-            offsets.computeIfAbsent(RecordFormat.kind(content, at), kind -> new ArrayList<>())
+            offsets.computeIfAbsent((int) RecordFormat.kind(content, at).code, kind -> new ArrayList<>())
                     .add(at + dice.below(length));
             at += length;
         }

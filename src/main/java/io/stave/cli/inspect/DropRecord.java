@@ -6,7 +6,7 @@ import io.stave.cli.terminal.TextTable;
 import io.stave.cli.terminal.Units;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordCursor;
-import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.internal.Bounds;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +22,7 @@ public record DropRecord(long offset, long version, String kind, String descript
     private static final int MAX_ROWS = 20;
 
     static DropRecord of(RecordCursor record) {
-        if (record.kind() != RecordFormat.DROP) {
+        if (record.kind() != RecordKind.DROP) {
             String ended = "of the drop with version " + Drop.ended(record.value());
             return new DropRecord(record.offset(), record.sequence(), "drop-end", ended);
         }

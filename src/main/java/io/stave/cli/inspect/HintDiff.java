@@ -12,6 +12,7 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.ReadableFile;
@@ -186,18 +187,20 @@ public final class HintDiff {
         return describe(record.kind(), record.sequence(), record.length(), record.expiry());
     }
 
-    private static String describe(int kind, long sequence, int length, long expiry) {
+    private static String describe(RecordKind kind, long sequence, int length, long expiry) {
         return kind(kind) + ", version " + sequence + ", " + length + " bytes"
                 + (expiry == RecordFormat.NO_EXPIRY ? "" : ", expires " + Instant.ofEpochMilli(expiry));
     }
 
     /** Returns the display name of a record kind. */
-    static String kind(int kind) {
+    static String kind(RecordKind kind) {
         return switch (kind) {
-            case RecordFormat.PUT -> "put";
-            case RecordFormat.TOMBSTONE -> "tombstone";
-            case RecordFormat.BLOB -> "blob";
-            default -> "kind " + kind;
+            case PUT -> "put";
+            case TOMBSTONE -> "tombstone";
+            case BLOB -> "blob";
+            case DROP -> "drop";
+            case DROP_END -> "drop-end";
+            case SYNC_MARKER, LINK, DICTIONARY, INVALID -> "kind " + kind.code;
         };
     }
 }

@@ -21,6 +21,7 @@ import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.format.segment.SegmentWalk;
@@ -191,7 +192,7 @@ final class KeyFinder {
     }
 
     private static boolean isTombstone(Match record) {
-        return record.kind().equals(HintDiff.kind(RecordFormat.TOMBSTONE));
+        return record.kind().equals(HintDiff.kind(RecordKind.TOMBSTONE));
     }
 
     private static Status status(@Nullable Match winner, Instant now) {
@@ -296,7 +297,7 @@ final class KeyFinder {
             }
         }
 
-        private void offer(long offset, int length, long version, int kind, long expiry) {
+        private void offer(long offset, int length, long version, RecordKind kind, long expiry) {
             Instant expires = expiry == RecordFormat.NO_EXPIRY ? null : Instant.ofEpochMilli(expiry);
             Match found = new Match(segment.id(), offset, length, version, HintDiff.kind(kind), expires);
             lastPut = isTombstone(found) ? lastPut : Math.max(lastPut, version);

@@ -9,6 +9,7 @@ import io.stave.cli.terminal.Units;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -109,22 +110,22 @@ public record RecordStats(
         void add(RecordCursor record) {
             add(record.kind(), record.hasExpiry(), record.sequence(), record.keyLength(), record.length());
             inBatches += (record.flags() & RecordFormat.CONTINUES) != 0 ? 1 : 0;
-            if (!record.tombstone()) {
+            if (record.isPut()) {
                 valueLengths.add(record.valueLength(), record.length());
             }
         }
 
         void addDrop(RecordCursor record) {
-            drops += record.kind() == RecordFormat.DROP ? 1 : 0;
-            dropEnds += record.kind() == RecordFormat.DROP ? 0 : 1;
+            drops += record.kind() == RecordKind.DROP ? 1 : 0;
+            dropEnds += record.kind() == RecordKind.DROP_END ? 1 : 0;
             minVersion = Math.min(minVersion, record.sequence());
             maxVersion = Math.max(maxVersion, record.sequence());
         }
 
-        private void add(int kind, boolean expires, long version, int keyLength, int length) {
+        private void add(RecordKind kind, boolean expires, long version, int keyLength, int length) {
             count++;
-            tombstones += kind == RecordFormat.TOMBSTONE ? 1 : 0;
-            blobs += kind == RecordFormat.BLOB ? 1 : 0;
+            tombstones += kind == RecordKind.TOMBSTONE ? 1 : 0;
+            blobs += kind == RecordKind.BLOB ? 1 : 0;
             expiring += expires ? 1 : 0;
             minVersion = Math.min(minVersion, version);
             maxVersion = Math.max(maxVersion, version);

@@ -4,6 +4,7 @@ import io.stave.cli.terminal.Terminal;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.RecordVisitor;
 import java.io.IOException;
 import java.util.function.Consumer;
@@ -54,7 +55,7 @@ public final class SegmentDumpCommand extends DumpCommand {
 
     /** Shows the lower bound as the key, and the rest as the value. */
     private Line dropLine(RecordCursor record) {
-        boolean begins = record.kind() == RecordFormat.DROP;
+        boolean begins = record.kind() == RecordKind.DROP;
         byte[] to = begins ? Drop.upperBound(record.value()) : null;
         String rest = !begins
                 ? "of version " + Drop.ended(record.value())
@@ -63,7 +64,7 @@ public final class SegmentDumpCommand extends DumpCommand {
                 record.offset(),
                 record.length(),
                 record.sequence(),
-                begins ? "drop" : "drop-end",
+                HintDiff.kind(record.kind()),
                 (record.flags() & RecordFormat.CONTINUES) != 0,
                 null,
                 bytes.form().show(record.key()),
@@ -81,6 +82,6 @@ public final class SegmentDumpCommand extends DumpCommand {
                 Line.instant(record.hasExpiry(), record.expiry()),
                 bytes.form().show(record.key()),
                 record.valueLength(),
-                values && !record.tombstone() ? bytes.form().show(record.value()) : null);
+                values && record.isPut() ? bytes.form().show(record.value()) : null);
     }
 }

@@ -4,6 +4,7 @@ import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.Drops;
 import java.io.IOException;
@@ -40,7 +41,7 @@ final class LiveReferences {
 
     /** First pass. */
     void collect(RecordCursor record) {
-        if (record.kind() == RecordFormat.BLOB) {
+        if (record.kind() == RecordKind.BLOB) {
             BlobReference blob = BlobReference.decode(record.value(), "a record", record.offset());
             Newest found = new Newest(record.sequence(), record.expiry(), blob);
             byKey.merge(ByteBuffer.wrap(record.key()), found, (a, b) -> a.sequence > b.sequence ? a : b);

@@ -12,7 +12,7 @@ import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.segment.RecordCursor;
-import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.FileErrors;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Location;
@@ -250,7 +250,7 @@ final class ChangeCursor implements Changes.Cursor {
         if (record.tombstone()) {
             return deletion(record);
         }
-        if (values && record.kind() == RecordFormat.BLOB) {
+        if (values && record.kind() == RecordKind.BLOB) {
             return readBlob(record);
         }
         return put(record, values ? record.value() : null);

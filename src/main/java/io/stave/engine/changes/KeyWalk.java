@@ -4,6 +4,7 @@ import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.keydir.Fingerprint;
@@ -113,7 +114,7 @@ final class KeyWalk {
     }
 
     private @Nullable KeyEntry confirmedHead(ByteBuffer header, int length) throws IOException {
-        if (RecordFormat.kind(header, 0) != RecordFormat.PUT || RecordFormat.sequence(header, 0) != passed + 1) {
+        if (RecordFormat.kind(header, 0) != RecordKind.PUT || RecordFormat.sequence(header, 0) != passed + 1) {
             return null;
         }
         ByteBuffer bytes = read(RecordFormat.headLength(header, 0));

@@ -5,6 +5,7 @@ import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.hint.HintWriter;
 import io.stave.engine.format.segment.DropChanges;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
@@ -194,6 +195,14 @@ public final class GroupRecords {
      * @param continues whether the next record belongs to the same batch
      */
     public void add(NewRecord record, long sequence, boolean continues) {
+        byte mark =
+                switch (record.kind) {
+                    case PUT, BLOB -> (byte) record.locationFlags();
+                    case TOMBSTONE -> record.purges ? PURGE : TOMBSTONE;
+                    case DROP, DROP_END -> DROP;
+                    case SYNC_MARKER, LINK, DICTIONARY, INVALID ->
+                        throw new IllegalArgumentException(record.kind.name());
+                };
         int recordFlags = record.flags() | (continues ? RecordFormat.CONTINUES : 0);
         RecordFormat.putHeader(
                 records, end, record.kind, recordFlags, sequence, record.key.length(), record.valueLength);
@@ -211,17 +220,17 @@ public final class GroupRecords {
             dropped.add(new Dropped(count, record.dropped));
         }
         // Nothing below can fail.
-        boolean drop = RecordFormat.isDropKind(record.kind);
+        boolean drop = mark == DROP;
         at[count] = end;
         length[count] = record.recordLength();
-        flags[count] = record.isPut() ? (byte) record.locationFlags() : drop ? DROP : record.purges ? PURGE : TOMBSTONE;
+        flags[count] = mark;
         high[count] = record.high;
         low[count] = record.low;
         index(count++);
         end = recordEnd;
         puts += record.isPut() ? 1 : 0;
         containsBatch |= continues;
-        blob |= record.kind == RecordFormat.BLOB;
+        blob |= record.kind == RecordKind.BLOB;
         dropRecords |= drop;
         hintBytes += drop ? 0 : HintWriter.bytesFor(record.key.length(), record.expires());
         dropBytes += record.dropped == null ? 0 : record.recordLength();
@@ -325,6 +334,15 @@ public final class GroupRecords {
         return count;
     }
 
+    /** Returns the first record from {@code i} on that belongs to a key, or {@link #count} if there is none. */
+    public int nextKey(int i) {
+        int found = i;
+        while (dropRecords && found < count && isDrop(found)) {
+            found++;
+        }
+        return found;
+    }
+
     public int puts() {
         return puts;
     }
@@ -405,7 +423,7 @@ public final class GroupRecords {
     }
 
     /** Whether record {@code i} begins or ends a drop, and so belongs to no key. */
-    public boolean isDrop(int i) {
+    private boolean isDrop(int i) {
         return flags[i] == DROP;
     }
 

@@ -85,11 +85,9 @@ public final class HintProducer {
     /** Collects the entries of an appended group. */
     void note(GroupRecords group) {
         RecordCursor record = new RecordCursor(); // a field would keep the group's buffer alive
-        for (int i = 0; i < group.count(); i++) {
-            if (!group.isDrop(i)) {
-                record.set(group.buffer(), group.at(i), group.offset(i), group.length(i));
-                current.add(record);
-            }
+        for (int i = group.nextKey(0); i < group.count(); i = group.nextKey(i + 1)) {
+            record.set(group.buffer(), group.at(i), group.offset(i), group.length(i));
+            current.add(record);
         }
     }
 

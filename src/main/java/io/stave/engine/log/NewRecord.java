@@ -2,6 +2,7 @@ package io.stave.engine.log;
 
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Location;
 import io.stave.internal.Bounds;
@@ -19,7 +20,7 @@ public abstract class NewRecord {
     /** The last 32 bits of the key's fingerprint. */
     public final int low;
 
-    final byte kind;
+    final RecordKind kind;
 
     /** The expiry in epoch milliseconds, or {@link RecordFormat#NO_EXPIRY}. */
     final long expiry;
@@ -36,8 +37,9 @@ public abstract class NewRecord {
     /** Whether this is a tombstone for a key that is absent already, because of a drop or its expiry. */
     protected boolean purges;
 
-    protected NewRecord(int kind, KeyBytes key, Fingerprint fingerprint, @Nullable ByteBuffer value, long expiry) {
-        this.kind = (byte) kind;
+    protected NewRecord(
+            RecordKind kind, KeyBytes key, Fingerprint fingerprint, @Nullable ByteBuffer value, long expiry) {
+        this.kind = kind;
         this.key = key;
         this.high = fingerprint.high;
         this.low = fingerprint.low;
@@ -49,7 +51,7 @@ public abstract class NewRecord {
 
     /** Whether the record sets a value, inline or as a blob. */
     public final boolean isPut() {
-        return kind == RecordFormat.PUT || kind == RecordFormat.BLOB;
+        return kind.isPut();
     }
 
     /** The encoded length of the record. */
@@ -63,7 +65,7 @@ public abstract class NewRecord {
 
     /** The flags that the keydir stores with the location. */
     final int locationFlags() {
-        return Location.flags(expires(), kind == RecordFormat.BLOB);
+        return Location.flags(expires(), kind == RecordKind.BLOB);
     }
 
     /** The record's flags, excluding the batch flag. */

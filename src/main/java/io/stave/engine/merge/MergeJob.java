@@ -267,7 +267,7 @@ final class MergeJob {
         KeyLookups lookups = new KeyLookups(context.store(), (entries, i, key, current) -> {
             KeyEntry entry = entries.entry(i);
             // The inputs hold one live record per key and never gain another, so a location in them is the original.
-            if (!entry.tombstone() && current != null && handles.contains(current.segment)) {
+            if (entry.isPut() && current != null && handles.contains(current.segment)) {
                 Segment copy = Objects.requireNonNull(context.store().segments().get(entries.segment(i)));
                 context.keydirUpdater()
                         .move(

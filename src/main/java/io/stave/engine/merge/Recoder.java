@@ -6,6 +6,7 @@ import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.format.segment.CompressedRecords;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -46,7 +47,7 @@ final class Recoder implements AutoCloseable {
     Value recode(RecordCursor record) {
         boolean unchanged = record.compressed()
                 ? isOutputDictionary(record.dictionary())
-                : compressor == null || record.kind() != RecordFormat.PUT || record.valueLength() > MAX_VALUE_LENGTH;
+                : compressor == null || record.kind() != RecordKind.PUT || record.valueLength() > MAX_VALUE_LENGTH;
         if (unchanged) {
             return null;
         }

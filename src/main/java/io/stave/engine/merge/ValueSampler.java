@@ -5,7 +5,7 @@ import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.compression.ValueCompressor;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
-import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.RecordSearch;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentWalk;
@@ -126,7 +126,7 @@ final class ValueSampler {
         try {
             for (RecordCursor record = walk.next(); record != null; record = walk.next()) {
                 int length = record.valueLength();
-                if (record.kind() == RecordFormat.PUT
+                if (record.kind() == RecordKind.PUT
                         && length >= ValueCompressor.MIN_VALUE_LENGTH
                         && length <= Math.min(MAX_VALUE_LENGTH, MAX_BYTES - bytes)
                         && random.nextDouble() < probability

@@ -4,7 +4,7 @@ import io.stave.StoredRecord;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.segment.RecordCursor;
-import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.MappedFile;
@@ -124,7 +124,7 @@ final class ReadViewWalk implements StoredRecord {
 
     @Override
     public boolean inBlob() {
-        return record.kind() == RecordFormat.BLOB;
+        return record.kind() == RecordKind.BLOB;
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.stave.engine.format.hint.HintVisitor;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.RecordVisitor;
 import io.stave.engine.format.segment.SegmentScanner;
 import io.stave.engine.io.FileWindow;
@@ -98,8 +99,8 @@ public final class RecordLoader {
     }
 
     /** Returns the keydir flags for a record that is not a tombstone. */
-    public static int locationFlags(int kind, boolean expires) {
-        return Location.flags(expires, kind == RecordFormat.BLOB);
+    public static int locationFlags(RecordKind kind, boolean expires) {
+        return Location.flags(expires, kind == RecordKind.BLOB);
     }
 
     /** Per-thread buffers and counters. Buffers are reused because first-touch page faults are slow. */

@@ -3,7 +3,7 @@ package io.stave.engine.repair;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.RecordCursor;
-import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.lock.Platform;
 import java.io.IOException;
@@ -38,7 +38,7 @@ public record Losses(long keys, List<KeyRecord> blobs) {
         Map<Long, KeyRecord> blobs = new HashMap<>();
         plan.walk(directory, withoutBlobs, file -> record -> {
             // The blob of an expired value is deleted before its record.
-            if (record.kind() == RecordFormat.BLOB && (!record.hasExpiry() || record.expiry() > now)) {
+            if (record.kind() == RecordKind.BLOB && (!record.hasExpiry() || record.expiry() > now)) {
                 String blob = blobFile(record, file);
                 if (!directory.exists(blob)) {
                     KeyRecord put = new KeyRecord(blob, 0, record.sequence(), record.key());

@@ -3,7 +3,7 @@ package io.stave.engine.repair;
 import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.segment.RecordCursor;
-import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 import java.util.HashSet;
@@ -47,7 +47,7 @@ final class OrphanedBlobs {
     }
 
     private void refer(RecordCursor record, String file) {
-        if (record.kind() == RecordFormat.BLOB && !undecided.contains(record.sequence())) {
+        if (record.kind() == RecordKind.BLOB && !undecided.contains(record.sequence())) {
             referred.add(
                     BlobReference.decode(record.value(), file, record.offset()).id());
         }

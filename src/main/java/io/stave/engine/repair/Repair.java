@@ -268,7 +268,7 @@ public final class Repair {
                 SegmentWriter.create(directory, storeId, id, damage.end(), dictionary, WritableFile::write)) {
             if (damage.kept() > 0) {
                 salvage.walk(record -> {
-                    boolean hidden = !record.tombstone() && drops.hide(KeyBytes.of(record.key()), record.sequence());
+                    boolean hidden = record.isPut() && drops.hide(KeyBytes.of(record.key()), record.sequence());
                     if (!damage.isDuplicate(record.sequence()) && !hidden) {
                         repaired.append(record);
                     }

@@ -7,7 +7,7 @@ import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
-import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ReadableFile;
@@ -200,7 +200,7 @@ final class RepairInspection {
         String name = SegmentNames.segment(segment.id());
         try (ReadableFile file = directory.open(name)) {
             boolean[] blobs = {false};
-            SegmentVerifier.scan(file, segment, record -> blobs[0] |= record.kind() == RecordFormat.BLOB);
+            SegmentVerifier.scan(file, segment, record -> blobs[0] |= record.kind() == RecordKind.BLOB);
             return blobs[0];
         } catch (CorruptionException e) {
             throw new CorruptionException(name, e.offset(), e.expected(), e.actual(), ADVICE, e);

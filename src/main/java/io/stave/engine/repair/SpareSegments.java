@@ -4,7 +4,7 @@ import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.format.segment.RecordCursor;
-import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -126,7 +126,7 @@ final class SpareSegments {
             long sequence = record.sequence();
             if (!isNeeded(record) || lacksBlob(name, record) || !present.add(sequence)) {
                 skipped.add(sequence);
-            } else if (!record.tombstone() && !wanted.contains(sequence) && sequence < lastUnknown) {
+            } else if (record.isPut() && !wanted.contains(sequence) && sequence < lastUnknown) {
                 doubtful.add(name, record);
             }
         });
@@ -136,13 +136,13 @@ final class SpareSegments {
     /** A tombstone with the sequence of a lost put is a stand-in that an interrupted repair has written. */
     private boolean isNeeded(RecordCursor record) {
         if (wanted.contains(record.sequence())) {
-            return !record.tombstone();
+            return record.isPut();
         }
         return record.tombstone() ? unnamedLoss > 0 : record.sequence() <= unnamedLoss;
     }
 
     private boolean lacksBlob(String file, RecordCursor record) throws IOException {
-        return record.kind() == RecordFormat.BLOB
+        return record.kind() == RecordKind.BLOB
                 && !directory.exists(BlobReference.decode(record.value(), file, record.offset())
                         .file());
     }

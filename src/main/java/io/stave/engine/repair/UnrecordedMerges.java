@@ -72,7 +72,7 @@ final class UnrecordedMerges {
                 continue;
             }
             input.content.walk(record -> {
-                if (!record.tombstone() && !shared.contains(record.sequence())) {
+                if (record.isPut() && !shared.contains(record.sequence())) {
                     doubtful.add(input.name, record);
                     spans.forEach((output, span) -> {
                         if (output.intact && span.from < record.offset() && record.offset() < span.to) {

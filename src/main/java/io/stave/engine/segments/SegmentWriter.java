@@ -7,6 +7,7 @@ import io.stave.engine.format.segment.Digest;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentCompression;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
@@ -125,7 +126,7 @@ public final class SegmentWriter implements Closeable {
         if (dictionary != null) {
             int length = recordLength(dictionary);
             int at = reserve(length);
-            RecordFormat.putHeader(buffer, at, RecordFormat.DICTIONARY, 0, 0, 0, dictionary.length());
+            RecordFormat.putHeader(buffer, at, RecordKind.DICTIONARY, 0, 0, 0, dictionary.length());
             dictionary.copyTo(buffer, RecordFormat.valueOffset(at, 0, 0));
             add(at, length, RecordFormat.checksum(buffer, at, length));
         }
@@ -177,7 +178,7 @@ public final class SegmentWriter implements Closeable {
         int length = RecordFormat.length(put.keyLength(), stored, put.hasExpiry());
         int at = reserve(length);
         buffer.put(at, put.buffer(), put.position(), length - stored); // for the expiry and the key
-        RecordFormat.putHeader(buffer, at, RecordFormat.PUT, flags, put.sequence(), put.keyLength(), stored);
+        RecordFormat.putHeader(buffer, at, RecordKind.PUT, flags, put.sequence(), put.keyLength(), stored);
         if (compressed) {
             buffer.putInt(at + length - stored, put.valueLength());
         }
@@ -190,7 +191,7 @@ public final class SegmentWriter implements Closeable {
     public void appendTombstone(ByteBuffer key, int keyPosition, int keyLength, long sequence) throws IOException {
         int length = RecordFormat.length(keyLength, 0, false);
         int at = reserve(length);
-        RecordFormat.putHeader(buffer, at, RecordFormat.TOMBSTONE, 0, sequence, keyLength, 0);
+        RecordFormat.putHeader(buffer, at, RecordKind.TOMBSTONE, 0, sequence, keyLength, 0);
         buffer.put(RecordFormat.keyOffset(at, 0), key, keyPosition, keyLength);
         add(at, length, RecordFormat.checksum(buffer, at, length), sequence);
     }

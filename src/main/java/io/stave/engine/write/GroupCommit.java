@@ -178,9 +178,8 @@ public final class GroupCommit {
 
     /** A keydir that is still loading looks keys up in its image. That must not read the disk under the lock. */
     private void loadSlots(GroupRecords group) {
-        for (int i = 0; i < group.count(); i++) {
-            boolean unused =
-                    !group.isDrop(i) && reads.findPublished(group.high(i), group.low(i), group.key(i), present);
+        for (int i = group.nextKey(0); i < group.count(); i = group.nextKey(i + 1)) {
+            boolean unused = reads.findPublished(group.high(i), group.low(i), group.key(i), present);
         }
     }
 
@@ -220,14 +219,14 @@ public final class GroupCommit {
     }
 
     private void publishEach(GroupRecords group, Segment segment) {
-        for (int i = 0; i < group.count(); i++) {
+        for (int i = group.nextKey(0); i < group.count(); i = group.nextKey(i + 1)) {
             if (i % ReadPath.PREFETCH_BATCH == 0) {
                 prefetch(group, i);
             }
             int length = group.length(i);
             if (group.isTombstone(i)) {
                 keydirUpdater.delete(group.high(i), group.low(i), group.key(i), segment, length);
-            } else if (!group.isDrop(i)) {
+            } else {
                 keydirUpdater.put(
                         group.high(i),
                         group.low(i),
@@ -258,9 +257,8 @@ public final class GroupCommit {
             return true;
         }
         if (!blobs.isEmpty()) {
-            for (int i = 0; i < group.count(); i++) {
-                if (!group.isDrop(i)
-                        && reads.findPublished(group.high(i), group.low(i), group.key(i), present)
+            for (int i = group.nextKey(0); i < group.count(); i = group.nextKey(i + 1)) {
+                if (reads.findPublished(group.high(i), group.low(i), group.key(i), present)
                         && (present.flags & Location.BLOB) != 0) {
                     return true;
                 }

@@ -6,6 +6,7 @@ import io.stave.WriteOptions;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.log.NewRecord;
 import io.stave.engine.read.ObservedVersion;
@@ -47,7 +48,7 @@ public final class Write extends NewRecord {
     long lastDropAllowed = Long.MAX_VALUE;
 
     private Write(
-            int kind,
+            RecordKind kind,
             Condition condition,
             long expectedVersion,
             KeyBytes key,
@@ -90,7 +91,7 @@ public final class Write extends NewRecord {
             Condition condition,
             long expectedVersion,
             Durability durability) {
-        return new Write(RecordFormat.PUT, condition, expectedVersion, key, fingerprint, value, expiry, durability);
+        return new Write(RecordKind.PUT, condition, expectedVersion, key, fingerprint, value, expiry, durability);
     }
 
     /** Creates a put of a blob, with the encoded {@code reference} as the record's value. */
@@ -102,14 +103,13 @@ public final class Write extends NewRecord {
             Condition condition,
             long expectedVersion,
             Durability durability) {
-        return new Write(
-                RecordFormat.BLOB, condition, expectedVersion, key, fingerprint, reference, expiry, durability);
+        return new Write(RecordKind.BLOB, condition, expectedVersion, key, fingerprint, reference, expiry, durability);
     }
 
     public static Write delete(
             KeyBytes key, Fingerprint fingerprint, Condition condition, long expectedVersion, Durability durability) {
         return new Write(
-                RecordFormat.TOMBSTONE,
+                RecordKind.TOMBSTONE,
                 condition,
                 expectedVersion,
                 key,
@@ -121,17 +121,17 @@ public final class Write extends NewRecord {
 
     /** Creates the record that begins a drop. The range is retained, and must not be empty. */
     public static Write drop(Bounds range, boolean silent, Durability durability) {
-        Write drop = ofDrop(RecordFormat.DROP, range.from(), Drop.value(range, silent), durability);
+        Write drop = ofDrop(RecordKind.DROP, range.from(), Drop.value(range, silent), durability);
         drop.dropped = range;
         return drop;
     }
 
     /** Creates the record that ends a drop. */
     public static Write end(Drop drop) {
-        return ofDrop(RecordFormat.DROP_END, new byte[0], drop.endValue(), Durability.OS);
+        return ofDrop(RecordKind.DROP_END, new byte[0], drop.endValue(), Durability.OS);
     }
 
-    private static Write ofDrop(int kind, byte[] key, ByteBuffer value, Durability durability) {
+    private static Write ofDrop(RecordKind kind, byte[] key, ByteBuffer value, Durability durability) {
         KeyBytes bytes = new KeyBytes(key, 0, key.length);
         return new Write(
                 kind, Condition.ALWAYS, 0, bytes, new Fingerprint(), value, RecordFormat.NO_EXPIRY, durability);
@@ -156,7 +156,7 @@ public final class Write extends NewRecord {
     /** Creates a batch condition, which is evaluated like a conditional put but never written. */
     static Write condition(KeyBytes key, Fingerprint fingerprint, long expectedVersion, Durability durability) {
         return new Write(
-                RecordFormat.PUT,
+                RecordKind.PUT,
                 Condition.VERSION,
                 expectedVersion,
                 key,

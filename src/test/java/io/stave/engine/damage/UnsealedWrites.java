@@ -3,6 +3,7 @@ package io.stave.engine.damage;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import java.nio.ByteBuffer;
@@ -57,15 +58,15 @@ record UnsealedWrites(List<Extent> extents, List<SyncEvidence> proofs, int seale
             List<SyncEvidence> proofs) {
         ByteBuffer buffer = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
         int at = SegmentHeader.LENGTH;
-        while (at + RecordFormat.HEADER_LENGTH <= bytes.length && RecordFormat.kind(buffer, at) != 0) {
+        while (at + RecordFormat.HEADER_LENGTH <= bytes.length && RecordFormat.kind(buffer, at) != RecordKind.INVALID) {
             long sequence = RecordFormat.sequence(buffer, at);
             boolean expires = (RecordFormat.flags(buffer, at) & RecordFormat.EXPIRY) != 0;
             int end = at
                     + RecordFormat.length(
                             RecordFormat.keyLength(buffer, at), RecordFormat.valueLength(buffer, at), expires);
-            if (RecordFormat.kind(buffer, at) == RecordFormat.SYNC_MARKER) {
+            if (RecordFormat.kind(buffer, at) == RecordKind.SYNC_MARKER) {
                 proofs.add(new SyncEvidence(file, at, end, forced(file, sequence, extents)));
-            } else if (RecordFormat.kind(buffer, at) != RecordFormat.LINK) {
+            } else if (RecordFormat.kind(buffer, at) != RecordKind.LINK) {
                 int state = stateOf.ceilingEntry(sequence).getValue();
                 int last = extents.size() - 1;
                 if (last >= 0 && extents.get(last).state == state) {

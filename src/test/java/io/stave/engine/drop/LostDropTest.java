@@ -10,6 +10,7 @@ import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
@@ -158,7 +159,7 @@ class LostDropTest extends RepairedStores {
     void damagedSyncMarkerIsNotReported() throws IOException {
         Drop drop = dropBetweenPuts();
         int marker = (int) drop.offset() - RecordFormat.HEADER_LENGTH;
-        assertEquals(RecordFormat.SYNC_MARKER, disk.content(SegmentNames.segment(drop.segmentId()))[marker + 18]);
+        assertEquals(RecordKind.SYNC_MARKER.code, disk.content(SegmentNames.segment(drop.segmentId()))[marker + 18]);
         flip(disk, drop.segmentId(), marker);
         loseHint(disk, drop.segmentId());
         assertNoSuspect(rebuild(disk));

@@ -1,6 +1,7 @@
 package io.stave.engine.enumeration;
 
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.Operation;
 import java.nio.ByteBuffer;
@@ -34,7 +35,7 @@ final class LastRecord {
         if (at + RecordFormat.HEADER_LENGTH > bytes.capacity()) {
             return 0;
         }
-        int kind = RecordFormat.kind(bytes, at);
+        RecordKind kind = RecordFormat.kind(bytes, at);
         int flags = RecordFormat.flags(bytes, at);
         int key = RecordFormat.keyLength(bytes, at);
         int value = RecordFormat.valueLength(bytes, at);

@@ -18,6 +18,7 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentLink;
 import io.stave.engine.format.segment.SegmentNames;
@@ -140,7 +141,7 @@ class MergeJobTest extends MergeStores {
             byte[] content = files.content(name);
             ByteBuffer bytes = ByteBuffer.wrap(content).order(ByteOrder.LITTLE_ENDIAN);
             int at = SegmentHeader.LENGTH + SegmentLink.LENGTH;
-            at += RecordFormat.kind(bytes, at) == RecordFormat.SYNC_MARKER ? RecordFormat.SYNC_MARKER_LENGTH : 0;
+            at += RecordFormat.kind(bytes, at) == RecordKind.SYNC_MARKER ? RecordFormat.SYNC_MARKER_LENGTH : 0;
             RecordFormat.putSequence(bytes, at, 1);
             int mask = RecordFormat.mask(listed(2).storeId(), 2, at);
             RecordFormat.writeChecksum(bytes, at, RecordFormat.length(4, 1960, false), mask);

@@ -14,6 +14,7 @@ import io.stave.engine.format.hint.KeyFilter;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyHash;
@@ -43,7 +44,7 @@ class TombstoneRuleTest {
         byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
         ByteBuffer record =
                 ByteBuffer.allocate(RecordFormat.length(bytes.length, 0, false)).order(ByteOrder.LITTLE_ENDIAN);
-        RecordFormat.putHeader(record, 0, RecordFormat.TOMBSTONE, 0, sequence, bytes.length, 0);
+        RecordFormat.putHeader(record, 0, RecordKind.TOMBSTONE, 0, sequence, bytes.length, 0);
         record.put(RecordFormat.keyOffset(0, 0), bytes);
         RecordCursor cursor = new RecordCursor();
         cursor.set(record, 0, 0, record.capacity());

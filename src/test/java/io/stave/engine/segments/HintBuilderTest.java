@@ -13,6 +13,7 @@ import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.hint.KeyFilter;
 import io.stave.engine.format.hint.TestEntry;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.SimulatedDirectory;
@@ -238,8 +239,17 @@ class HintBuilderTest {
         byte[] key = {'a'};
         for (boolean expires : new boolean[] {true, false}) {
             HintBuffer hintBuffer = new HintBuffer(directory);
-            hintBuffer.add(new TestEntry(expires ? 1 : 2, expires ? 1 : 0, 1, 64, 22, 5, ByteBuffer.wrap(key), 0, 1));
-            hintBuffer.add(new TestEntry(1, 0, 2, second, 22, 0, ByteBuffer.wrap(key), 0, 1));
+            hintBuffer.add(new TestEntry(
+                    expires ? RecordKind.PUT : RecordKind.TOMBSTONE,
+                    expires ? 1 : 0,
+                    1,
+                    64,
+                    22,
+                    5,
+                    ByteBuffer.wrap(key),
+                    0,
+                    1));
+            hintBuffer.add(new TestEntry(RecordKind.PUT, 0, 2, second, 22, 0, ByteBuffer.wrap(key), 0, 1));
             new HintBuilder(directory, HASH).buildOfLog(file.sealed(), 2, hintBuffer);
             assertEquals(Map.of("a", "2 at " + second + ", 22"), entries(file.sealed()), "expires: " + expires);
             directory.delete(HintFile.name(1));
@@ -259,7 +269,8 @@ class HintBuilderTest {
 
     private static void note(HintBuffer hintBuffer, int kind, long sequence, int at, int length, String key) {
         byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
-        hintBuffer.add(new TestEntry(kind, 0, sequence, at, length, 0, ByteBuffer.wrap(bytes), 0, bytes.length));
+        hintBuffer.add(new TestEntry(
+                RecordKind.of((byte) kind), 0, sequence, at, length, 0, ByteBuffer.wrap(bytes), 0, bytes.length));
     }
 
     @Test

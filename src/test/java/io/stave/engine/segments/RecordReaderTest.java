@@ -12,6 +12,7 @@ import io.stave.StaveException;
 import io.stave.StoreIOException;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.StoreId;
@@ -65,7 +66,7 @@ class RecordReaderTest {
     private int put(int at, byte[] key, byte[] value, long sequence, long expiry) {
         int flags = expiry == 0 ? 0 : RecordFormat.EXPIRY;
         int length = RecordFormat.length(key.length, value.length, expiry != 0);
-        RecordFormat.putHeader(memory, at, RecordFormat.PUT, flags, sequence, key.length, value.length);
+        RecordFormat.putHeader(memory, at, RecordKind.PUT, flags, sequence, key.length, value.length);
         if (expiry != 0) {
             RecordFormat.putExpiry(memory, at, expiry);
         }
@@ -267,7 +268,7 @@ class RecordReaderTest {
     @Test
     void negativeValueLengthIsReportedAsCorruption() {
         int length = RecordFormat.HEADER_LENGTH + KEY.length + 2;
-        RecordFormat.putHeader(memory, AT, RecordFormat.PUT, RecordFormat.EXPIRY, 42, KEY.length, 0);
+        RecordFormat.putHeader(memory, AT, RecordKind.PUT, RecordFormat.EXPIRY, 42, KEY.length, 0);
         int valueLengthAt = AT + 4;
         memory.putInt(valueLengthAt, 2 - RecordFormat.EXPIRY_LENGTH);
         assertEveryReadThrows(CorruptionException.class, AT, length, KEY);

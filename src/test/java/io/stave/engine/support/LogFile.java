@@ -3,6 +3,7 @@ package io.stave.engine.support;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.Digest;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentLink;
 import io.stave.engine.format.segment.SegmentNames;
@@ -48,19 +49,19 @@ public final class LogFile {
     }
 
     public LogFile put(long sequence, String key, String value) {
-        return record(RecordFormat.PUT, 0, sequence, key, value);
+        return record(RecordKind.PUT, 0, sequence, key, value);
     }
 
     public LogFile tombstone(long sequence, String key) {
-        return record(RecordFormat.TOMBSTONE, 0, sequence, key, "");
+        return record(RecordKind.TOMBSTONE, 0, sequence, key, "");
     }
 
     /** Appends a put that is not the last record of its batch. */
     public LogFile putOfBatch(long sequence, String key, String value) {
-        return record(RecordFormat.PUT, RecordFormat.CONTINUES, sequence, key, value);
+        return record(RecordKind.PUT, RecordFormat.CONTINUES, sequence, key, value);
     }
 
-    private LogFile record(int kind, int flags, long sequence, String key, String value) {
+    private LogFile record(RecordKind kind, int flags, long sequence, String key, String value) {
         byte[] keyBytes = key.getBytes(StandardCharsets.UTF_8);
         byte[] valueBytes = value.getBytes(StandardCharsets.UTF_8);
         int length = RecordFormat.length(keyBytes.length, valueBytes.length, false);

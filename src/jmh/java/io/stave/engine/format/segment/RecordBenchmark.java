@@ -84,7 +84,7 @@ public class RecordBenchmark {
 
     @Benchmark
     public int encode() {
-        RecordFormat.putHeader(buffer, AT, RecordFormat.PUT, 0, 1, KEY_BYTES, valueBytes);
+        RecordFormat.putHeader(buffer, AT, RecordKind.PUT, 0, 1, KEY_BYTES, valueBytes);
         buffer.put(RecordFormat.keyOffset(AT, 0), key);
         buffer.put(RecordFormat.valueOffset(AT, 0, KEY_BYTES), value);
         return RecordFormat.writeChecksum(buffer, AT, length, RecordFormat.mask(store, 1, AT));

@@ -105,7 +105,7 @@ public final class HintBuffer implements Closeable {
             Chunk last = entries.last;
             HintFormat.putEntry(last.bytes, last.end, entry);
             last.end += length;
-            onlyPermanentPuts &= !entry.hasExpiry() && !entry.tombstone();
+            onlyPermanentPuts &= !entry.hasExpiry() && entry.isPut();
             count++;
         }
     }

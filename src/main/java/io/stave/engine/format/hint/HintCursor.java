@@ -1,6 +1,7 @@
 package io.stave.engine.format.hint;
 
 import io.stave.engine.format.segment.KeyEntry;
+import io.stave.engine.format.segment.RecordKind;
 import java.nio.ByteBuffer;
 
 /** A flyweight view of a hint entry. */
@@ -23,7 +24,7 @@ public final class HintCursor implements KeyEntry {
     }
 
     @Override
-    public int kind() {
+    public RecordKind kind() {
         return HintFormat.kind(buffer, position);
     }
 

@@ -1,6 +1,7 @@
 package io.stave.engine.format.hint;
 
 import io.stave.engine.format.segment.KeyEntry;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.ChecksumMask;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.StoreId;
@@ -66,12 +67,6 @@ final class HintFormat {
 
     private static final long FILTER_MAGIC = FileHeader.magic("STAVEFLT");
     private static final long INDEX_MAGIC = FileHeader.magic("STAVEIDX");
-
-    /** Record kinds: put, tombstone, blob reference. */
-    static final int FIRST_KIND = 1;
-
-    static final int TOMBSTONE = 2;
-    static final int LAST_KIND = 3;
 
     /** The only record flag that an entry retains. */
     static final int EXPIRY = 1;
@@ -220,7 +215,7 @@ final class HintFormat {
         block.putInt(at + OFFSET_OFFSET, (int) entry.offset());
         block.putInt(at + RECORD_LENGTH_OFFSET, entry.length());
         block.putShort(at + KEY_LENGTH_OFFSET, (short) keyLength);
-        block.put(at + KIND_OFFSET, (byte) entry.kind());
+        block.put(at + KIND_OFFSET, entry.kind().code);
         block.put(at + FLAGS_OFFSET, (byte) flags);
         if (flags != 0) {
             block.putLong(at + ENTRY_HEADER_LENGTH, entry.expiry());
@@ -235,7 +230,7 @@ final class HintFormat {
     /** Changes an entry's kind in place, which drops its expiry and so may shorten it. */
     static void toTombstone(ByteBuffer block, int at) {
         block.put(keyPosition(at, 0), block, keyPosition(at, flags(block, at)), keyLength(block, at));
-        block.put(at + KIND_OFFSET, (byte) TOMBSTONE).put(at + FLAGS_OFFSET, (byte) 0);
+        block.put(at + KIND_OFFSET, RecordKind.TOMBSTONE.code).put(at + FLAGS_OFFSET, (byte) 0);
     }
 
     static long sequence(ByteBuffer block, int at) {
@@ -254,8 +249,8 @@ final class HintFormat {
         return Short.toUnsignedInt(block.getShort(at + KEY_LENGTH_OFFSET));
     }
 
-    static int kind(ByteBuffer block, int at) {
-        return Byte.toUnsignedInt(block.get(at + KIND_OFFSET));
+    static RecordKind kind(ByteBuffer block, int at) {
+        return RecordKind.of(block.get(at + KIND_OFFSET));
     }
 
     static int flags(ByteBuffer block, int at) {
@@ -294,10 +289,15 @@ final class HintFormat {
 
     /** Whether these fields form a valid entry for a segment of {@code segmentLength} bytes. */
     static boolean isValid(
-            int kind, int flags, long sequence, long offset, int recordLength, int keyLength, long segmentLength) {
-        boolean shape =
-                kind >= FIRST_KIND && kind <= LAST_KIND && sequence > 0 && keyLength >= 1 && keyLength <= MAX_KEY;
-        boolean extras = (flags & (kind == TOMBSTONE ? 0xFF : ~EXPIRY)) == 0;
+            RecordKind kind,
+            int flags,
+            long sequence,
+            long offset,
+            int recordLength,
+            int keyLength,
+            long segmentLength) {
+        boolean shape = kind.scope() == RecordKind.Scope.KEY && sequence > 0 && keyLength >= 1 && keyLength <= MAX_KEY;
+        boolean extras = (flags & (kind.isPut() ? ~EXPIRY : 0xFF)) == 0;
         return shape
                 && extras
                 && recordLength > keyLength

@@ -5,6 +5,7 @@ import io.stave.FormatVersionException;
 import io.stave.engine.format.manifest.ListedSegment.State;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentCompression;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.StoreId;
@@ -289,7 +290,7 @@ final class ManifestFormat {
         for (int at = from; at < end; ) {
             int record = at + DROP_PLACE_LENGTH;
             boolean valid = record + RecordFormat.HEADER_LENGTH <= end
-                    && RecordFormat.kind(file, record) == RecordFormat.DROP
+                    && RecordFormat.kind(file, record) == RecordKind.DROP
                     && RecordFormat.hasValidHeader(file, record)
                     && RecordFormat.claimedLength(file, record) <= end - record
                     && RecordFormat.sequence(file, record) > previous;

@@ -49,7 +49,7 @@ public final class CompressedRecords {
 
     private static @Nullable Dictionary dictionaryAt(RecordWindow window, long at) throws IOException {
         boolean valid = window.loadRaw(at, RecordFormat.HEADER_LENGTH)
-                && RecordFormat.kind(window.buffer(), window.position(at)) == RecordFormat.DICTIONARY
+                && RecordFormat.kind(window.buffer(), window.position(at)) == RecordKind.DICTIONARY
                 && window.load(at) > 0;
         if (!valid) {
             return null;

@@ -43,7 +43,7 @@ public record Drop(Bounds range, boolean silent, long sequence, long segmentId, 
         return ByteBuffer.wrap(value).order(ByteOrder.LITTLE_ENDIAN).getLong();
     }
 
-    /** Decodes a valid record of kind {@link RecordFormat#DROP}, which has this place in a segment. */
+    /** Decodes a valid record of kind {@link RecordKind#DROP}, which has this place in a segment. */
     public static Drop decode(ByteBuffer record, int at, long segmentId, long offset) {
         byte[] from = new byte[RecordFormat.keyLength(record, at)];
         byte[] value = new byte[RecordFormat.valueLength(record, at)];
@@ -70,7 +70,7 @@ public record Drop(Bounds range, boolean silent, long sequence, long segmentId, 
     public void encode(ByteBuffer target, int at) {
         ByteBuffer value = value(range, silent);
         byte[] from = range.from();
-        RecordFormat.putHeader(target, at, RecordFormat.DROP, 0, sequence, from.length, value.remaining());
+        RecordFormat.putHeader(target, at, RecordKind.DROP, 0, sequence, from.length, value.remaining());
         target.put(at + RecordFormat.HEADER_LENGTH, from)
                 .put(at + RecordFormat.HEADER_LENGTH + from.length, value, 0, value.remaining());
     }

@@ -19,10 +19,10 @@ public final class DropChanges {
     private final Set<Long> ended = new HashSet<>();
     private long records;
 
-    /** Adds a record for which {@link RecordFormat#isDropKind} holds, and which has this place in a segment. */
+    /** Adds a record that begins or ends a drop, and has this place in a segment. */
     public void add(ByteBuffer record, int at, long segmentId, long offset) {
         records++;
-        if (RecordFormat.kind(record, at) == RecordFormat.DROP) {
+        if (RecordFormat.kind(record, at) == RecordKind.DROP) {
             Drop drop = Drop.decode(record, at, segmentId, offset);
             begun.put(drop.sequence(), drop);
         } else {

@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
  */
 public interface KeyEntry {
 
-    /** {@link RecordFormat#PUT}, {@link RecordFormat#TOMBSTONE} or {@link RecordFormat#BLOB}. */
-    int kind();
+    /** {@link RecordKind#PUT}, {@link RecordKind#TOMBSTONE} or {@link RecordKind#BLOB}. */
+    RecordKind kind();
 
     /** The flags as stored. A hint has only {@link RecordFormat#EXPIRY}. */
     int flags();
@@ -33,8 +33,13 @@ public interface KeyEntry {
 
     int keyLength();
 
+    /** Whether it sets a value, inline or as a blob. */
+    default boolean isPut() {
+        return kind().isPut();
+    }
+
     default boolean tombstone() {
-        return kind() == RecordFormat.TOMBSTONE;
+        return kind() == RecordKind.TOMBSTONE;
     }
 
     default boolean hasExpiry() {

@@ -14,7 +14,7 @@ public final class RecordCursor implements KeyEntry {
     private int position;
     private long offset;
     private int length;
-    private int kind;
+    private RecordKind kind = RecordKind.INVALID;
     private int flags;
     private int keyLength;
 
@@ -51,7 +51,7 @@ public final class RecordCursor implements KeyEntry {
     }
 
     @Override
-    public int kind() {
+    public RecordKind kind() {
         return kind;
     }
 

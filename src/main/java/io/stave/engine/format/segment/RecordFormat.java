@@ -31,43 +31,14 @@ import java.util.zip.CRC32C;
  *  +---------------------------------------------------------------+
  * </pre>
  *
- * <p>The mask is derived from the store, segment and offset ({@link ChecksumMask}). A {@link #SYNC_MARKER} has no key
- * or value, and its sequence field holds an offset: this segment up to that offset, and every earlier unsealed segment,
- * was synced before the marker was written (I4). A {@link #LINK} has no key or value either; see {@link SegmentLink}.
- * Kind 0 is unused, so zero fill never parses as a record.
+ * <p>The mask is derived from the store, segment and offset ({@link ChecksumMask}). {@link RecordKind} describes the
+ * kinds.
  *
  * <p>Buffers must be little-endian. All access is absolute and preserves position and limit. Buffers passed to
  * {@link #checksum(ByteBuffer, int, int)}, {@link #writeChecksum} and {@link #verify} must be confined to the calling
  * thread and must not be file mappings (I9).
  */
 public final class RecordFormat {
-
-    /** A key and its value. */
-    public static final int PUT = 1;
-
-    /** A delete. It has no value and no expiry. */
-    public static final int TOMBSTONE = 2;
-
-    /** A key whose value is stored in a blob file. The record's value is the blob reference. */
-    public static final int BLOB = 3;
-
-    /** Records the offset up to which the segment was synced. It has no key, value or flags. */
-    public static final int SYNC_MARKER = 4;
-
-    /**
-     * Records the length of the previous segment. It has no key, value or flags, and is valid only as a segment's first
-     * record.
-     */
-    public static final int LINK = 5;
-
-    /** Holds the dictionary of a compressed segment as its value. It has no key, flags or sequence. */
-    public static final int DICTIONARY = 6;
-
-    /** Begins a {@link Drop}. Its key may be empty. */
-    public static final int DROP = 7;
-
-    /** Ends a {@link Drop}. It has no key. */
-    public static final int DROP_END = 8;
 
     /** Flag: an expiry field precedes the key. */
     public static final int EXPIRY = 1;
@@ -128,11 +99,11 @@ public final class RecordFormat {
     }
 
     /** Whether these header fields describe a valid record. */
-    public static boolean isValid(int kind, int flags, long sequence, int keyLength, int valueLength) {
+    public static boolean isValid(RecordKind kind, int flags, long sequence, int keyLength, int valueLength) {
         boolean lengths = keyLength >= 1 && keyLength <= MAX_KEY && valueLength >= 0 && valueLength <= MAX_VALUE;
         return switch (kind) {
             case PUT, BLOB -> {
-                boolean compressible = kind == PUT && valueLength > CompressedRecords.PREFIX_LENGTH;
+                boolean compressible = kind == RecordKind.PUT && valueLength > CompressedRecords.PREFIX_LENGTH;
                 yield lengths && (flags & ~(KNOWN_FLAGS | (compressible ? COMPRESSED : 0))) == 0 && sequence > 0;
             }
             case TOMBSTONE -> lengths && valueLength == 0 && (flags & ~CONTINUES) == 0 && sequence > 0;
@@ -140,7 +111,7 @@ public final class RecordFormat {
                 boolean begins =
                         keyLength >= 0 && keyLength <= MAX_KEY && valueLength >= 1 && valueLength <= MAX_KEY + 1;
                 boolean ends = keyLength == 0 && valueLength == Long.BYTES;
-                yield (kind == DROP ? begins : ends) && (flags & ~CONTINUES) == 0 && sequence > 0;
+                yield (kind == RecordKind.DROP ? begins : ends) && (flags & ~CONTINUES) == 0 && sequence > 0;
             }
             case SYNC_MARKER, LINK ->
                 keyLength == 0 && valueLength == 0 && flags == 0 && sequence >= SegmentHeader.LENGTH;
@@ -150,7 +121,7 @@ public final class RecordFormat {
                         && valueLength <= Dictionary.MAX_LENGTH
                         && flags == 0
                         && sequence == 0;
-            default -> false;
+            case INVALID -> false;
         };
     }
 
@@ -163,15 +134,15 @@ public final class RecordFormat {
      * @throws IllegalArgumentException if the fields are invalid
      */
     public static void putHeader(
-            ByteBuffer target, int at, int kind, int flags, long sequence, int keyLength, int valueLength) {
+            ByteBuffer target, int at, RecordKind kind, int flags, long sequence, int keyLength, int valueLength) {
         if (!isValid(kind, flags, sequence, keyLength, valueLength)) {
-            throw new IllegalArgumentException("invalid record header: " + describe(kind, flags, keyLength, valueLength)
-                    + ", sequence " + sequence);
+            throw new IllegalArgumentException("invalid record header: "
+                    + describe(kind.code, flags, keyLength, valueLength) + ", sequence " + sequence);
         }
         target.putInt(at + VALUE_LENGTH_OFFSET, valueLength);
         target.putLong(at + SEQUENCE_OFFSET, sequence);
         target.putShort(at + KEY_LENGTH_OFFSET, (short) keyLength);
-        target.put(at + KIND_OFFSET, (byte) kind);
+        target.put(at + KIND_OFFSET, kind.code);
         target.put(at + FLAGS_OFFSET, (byte) flags);
     }
 
@@ -196,7 +167,7 @@ public final class RecordFormat {
      * @param syncedOffset the offset up to which the segment has been synced
      */
     public static void syncMarker(ByteBuffer target, int at, long syncedOffset) {
-        putHeader(target, at, SYNC_MARKER, 0, syncedOffset, 0, 0);
+        putHeader(target, at, RecordKind.SYNC_MARKER, 0, syncedOffset, 0, 0);
     }
 
     /**
@@ -205,7 +176,7 @@ public final class RecordFormat {
      * @param predecessorLength the used length of the previous segment
      */
     static void link(ByteBuffer target, int at, long predecessorLength) {
-        putHeader(target, at, LINK, 0, predecessorLength, 0, 0);
+        putHeader(target, at, RecordKind.LINK, 0, predecessorLength, 0, 0);
     }
 
     /** Computes, stores and returns the masked checksum of a complete record. */
@@ -267,17 +238,6 @@ public final class RecordFormat {
         return record.getInt(at + VALUE_LENGTH_OFFSET);
     }
 
-    /** Whether a verified record is a control record: a sync marker, a link or a dictionary. */
-    static boolean isControlRecord(ByteBuffer record, int at) {
-        int kind = kind(record, at);
-        return kind == SYNC_MARKER || kind == LINK || kind == DICTIONARY;
-    }
-
-    /** Whether this kind begins or ends a drop. Such a record has a sequence, but is not the record of any key. */
-    public static boolean isDropKind(int kind) {
-        return kind == DROP || kind == DROP_END;
-    }
-
     /** The sequence field. A sync marker stores the synced offset here, and a link the previous segment's length. */
     public static long sequence(ByteBuffer record, int at) {
         return record.getLong(at + SEQUENCE_OFFSET);
@@ -287,8 +247,8 @@ public final class RecordFormat {
         return Short.toUnsignedInt(record.getShort(at + KEY_LENGTH_OFFSET));
     }
 
-    public static int kind(ByteBuffer record, int at) {
-        return Byte.toUnsignedInt(record.get(at + KIND_OFFSET));
+    public static RecordKind kind(ByteBuffer record, int at) {
+        return RecordKind.of(record.get(at + KIND_OFFSET));
     }
 
     public static int flags(ByteBuffer record, int at) {
@@ -327,7 +287,8 @@ public final class RecordFormat {
 
     /** Formats a record's header for an error message. */
     static String describe(ByteBuffer record, int at) {
-        return describe(kind(record, at), flags(record, at), keyLength(record, at), valueLength(record, at));
+        int code = Byte.toUnsignedInt(record.get(at + KIND_OFFSET));
+        return describe(code, flags(record, at), keyLength(record, at), valueLength(record, at));
     }
 
     private static String describe(int kind, int flags, int keyLength, int valueLength) {

@@ -14,6 +14,9 @@ public interface RecordVisitor {
      */
     void record(RecordCursor record) throws IOException;
 
-    /** Called by a {@link SegmentScanner} instead of {@link #record} for a record that begins or ends a drop. */
+    /**
+     * Called by a {@link SegmentScanner} instead of {@link #record} for a record that begins or ends a drop. Only tools
+     * need this: the engine takes the drops from {@link ScanResult#drops}.
+     */
     default void dropRecord(RecordCursor record) throws IOException {}
 }

@@ -36,7 +36,7 @@ public final class SegmentLink {
     public static long predecessorLength(ReadableFile file, SegmentHeader header) throws IOException {
         ByteBuffer link = ByteBuffer.allocate(LENGTH).order(ByteOrder.LITTLE_ENDIAN);
         boolean whole = file.read(link, SegmentHeader.LENGTH) == LENGTH
-                && RecordFormat.kind(link, 0) == RecordFormat.LINK
+                && RecordFormat.kind(link, 0) == RecordKind.LINK
                 && RecordFormat.verify(link, 0, LENGTH, mask(header));
         return whole ? RecordFormat.sequence(link, 0) : 0;
     }

@@ -123,9 +123,10 @@ public final class SegmentScanner {
             ByteBuffer buffer = window.buffer();
             int position = window.position(at);
             tally.digest.add(RecordFormat.storedChecksum(buffer, position));
-            if (RecordFormat.kind(buffer, position) == RecordFormat.SYNC_MARKER) {
+            RecordKind kind = RecordFormat.kind(buffer, position);
+            if (kind == RecordKind.SYNC_MARKER) {
                 synced = Math.max(synced, RecordFormat.sequence(buffer, position));
-            } else if (!RecordFormat.isControlRecord(buffer, position)) {
+            } else if (kind.scope() != RecordKind.Scope.SEGMENT) {
                 previousSequence = RecordFormat.sequence(buffer, position);
                 tally.add(previousSequence);
             }
@@ -156,7 +157,7 @@ public final class SegmentScanner {
     /** Visits the batch in [{@link #end}, {@code next}). Its last record, at {@code last}, is in the window. */
     private void visitBatch(long last, int lastLength, long next, RecordVisitor visitor) throws IOException {
         if (end == last) {
-            if (!RecordFormat.isControlRecord(window.buffer(), window.position(last))) {
+            if (RecordFormat.kind(window.buffer(), window.position(last)).scope() != RecordKind.Scope.SEGMENT) {
                 visit(last, lastLength, visitor);
             }
             return;
@@ -175,7 +176,7 @@ public final class SegmentScanner {
 
     private void visit(long at, int length, RecordVisitor visitor) throws IOException {
         window.bind(cursor, at, length);
-        if (RecordFormat.isDropKind(cursor.kind())) {
+        if (cursor.kind().scope() == RecordKind.Scope.RANGE) {
             drops.add(window.buffer(), window.position(at), segmentId, at);
             visitor.dropRecord(cursor);
         } else {
@@ -198,21 +199,23 @@ public final class SegmentScanner {
         }
         int position = window.position(at);
         long sequence = RecordFormat.sequence(window.buffer(), position);
-        if (RecordFormat.kind(window.buffer(), position) == RecordFormat.SYNC_MARKER) {
-            if (at != end) {
-                return stopWith(Stop.DAMAGE, "a sync marker inside a batch");
+        return switch (RecordFormat.kind(window.buffer(), position)) {
+            case SYNC_MARKER -> {
+                if (at != end) {
+                    yield stopWith(Stop.DAMAGE, "a sync marker inside a batch");
+                }
+                yield sequence <= at
+                        ? length
+                        : stopWith(Stop.DAMAGE, "a sync marker for offset " + sequence + ", which is past the marker");
             }
-            return sequence <= at
-                    ? length
-                    : stopWith(Stop.DAMAGE, "a sync marker for offset " + sequence + ", which is past the marker");
-        }
-        if (RecordFormat.kind(window.buffer(), position) == RecordFormat.LINK) {
-            return at == SegmentHeader.LENGTH ? length : stopWith(Stop.DAMAGE, "a link that is not the first record");
-        }
-        if (increasing && sequence <= previousSequence) {
-            return stopWith(Stop.STALE, "sequence " + sequence + " after " + previousSequence);
-        }
-        return length;
+            case LINK ->
+                at == SegmentHeader.LENGTH ? length : stopWith(Stop.DAMAGE, "a link that is not the first record");
+            // A dictionary has no sequence, so it is stale in a log.
+            case PUT, TOMBSTONE, BLOB, DROP, DROP_END, DICTIONARY, INVALID ->
+                increasing && sequence <= previousSequence
+                        ? stopWith(Stop.STALE, "sequence " + sequence + " after " + previousSequence)
+                        : length;
+        };
     }
 
     /**

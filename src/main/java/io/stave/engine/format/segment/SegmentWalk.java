@@ -97,13 +97,13 @@ public final class SegmentWalk {
             }
             long found = at;
             int position = window.position(found);
-            int kind = RecordFormat.kind(window.buffer(), position);
-            if (RecordFormat.isDropKind(kind)) {
+            RecordKind kind = RecordFormat.kind(window.buffer(), position);
+            if (kind.scope() == RecordKind.Scope.RANGE) {
                 lastDropSequence = RecordFormat.sequence(window.buffer(), position);
-                if (drops != null && kind == RecordFormat.DROP) {
+                if (drops != null && kind == RecordKind.DROP) {
                     drops.accept(Drop.decode(window.buffer(), position, segmentId, found));
                 }
-            } else if (!RecordFormat.isControlRecord(window.buffer(), position)) {
+            } else if (kind.scope() == RecordKind.Scope.KEY) {
                 window.bind(cursor, found, length);
                 at = found + length;
                 return cursor;

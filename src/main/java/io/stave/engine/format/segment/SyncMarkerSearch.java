@@ -85,7 +85,7 @@ public final class SyncMarkerSearch {
 
     /** Returns the offset recorded by the sync marker at {@code position}, or 0 if there is no valid marker there. */
     private static long synced(ByteBuffer buffer, int position, long at, long seed) {
-        if (RecordFormat.kind(buffer, position) != RecordFormat.SYNC_MARKER) {
+        if (RecordFormat.kind(buffer, position) != RecordKind.SYNC_MARKER) {
             return 0;
         }
         long synced = RecordFormat.sequence(buffer, position);

@@ -2,6 +2,7 @@ package io.stave.engine.query.range;
 
 import io.stave.engine.format.hint.AbbreviatedKeys;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.ReadableFile;
 import io.stave.internal.Bounds;
 import java.io.IOException;
@@ -125,7 +126,7 @@ final class RecordRun extends KeyRun {
         offset = from;
         length = (int) RecordFormat.claimedLength(record, 0);
         sequence = RecordFormat.sequence(record, 0);
-        tombstone = RecordFormat.kind(record, 0) == RecordFormat.TOMBSTONE;
+        tombstone = RecordFormat.kind(record, 0) == RecordKind.TOMBSTONE;
         expiry = RecordFormat.expiry(record, 0);
     }
 

@@ -409,7 +409,7 @@ public final class RangeIndex implements IndexMemory.User {
     /** The index gets a key before it is visible, and loses it only afterwards. */
     private void applyAll(GroupRecords group, boolean visible) {
         try {
-            for (int i = 0; i < group.count(); i++) {
+            for (int i = group.nextKey(0); i < group.count(); i = group.nextKey(i + 1)) {
                 boolean tombstone = group.isTombstone(i);
                 boolean expires = group.expiry(i) != RecordFormat.NO_EXPIRY;
                 boolean due = visible ? tombstone || (expires && expiryDeferred) : !tombstone;

@@ -10,6 +10,7 @@ import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.PerThread;
 import io.stave.engine.io.ReadableFile;
@@ -248,7 +249,7 @@ final class OpenSnapshot implements PinnedFiles.Holder {
 
     byte[] value(RecordCursor record) {
         byte[] value = record.value();
-        return record.kind() == RecordFormat.BLOB
+        return record.kind() == RecordKind.BLOB
                 ? snapshots.blobs().readAll(snapshots.blobs().open(value))
                 : value;
     }
@@ -256,7 +257,7 @@ final class OpenSnapshot implements PinnedFiles.Holder {
     /** Opens a record's value for streaming. The reader outlives the snapshot. */
     BlobReader reader(RecordCursor record) {
         Instant expiry = ExpiryClock.instant(record.expiry());
-        return record.kind() == RecordFormat.BLOB
+        return record.kind() == RecordKind.BLOB
                 ? ValueChannel.of(snapshots.blobs().open(record.value()), snapshots.events(), record.sequence(), expiry)
                 : ValueChannel.of(record.value(), record.sequence(), expiry);
     }

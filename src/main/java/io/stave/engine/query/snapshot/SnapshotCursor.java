@@ -215,7 +215,7 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
         long end = offset + record.length();
         // Any damage found from here on is in a copy of this record or in its blob, so only it has to be skipped.
         afterDamage = end;
-        boolean included = !record.tombstone()
+        boolean included = record.isPut()
                 && (record.expiry() == RecordFormat.NO_EXPIRY
                         || record.expiry() > snapshot.point().time())
                 && record.hasPrefix(prefix)

@@ -67,11 +67,11 @@ public final class UndoRecorder {
         boolean complete = true;
         int slot = epoch.enter();
         try {
-            for (int i = 0; i < group.count(); i++) {
+            for (int i = group.nextKey(0); i < group.count(); i = group.nextKey(i + 1)) {
                 if (i + ReadPath.PREFETCH_BATCH < group.count()) {
                     prefetched += keydir.prefetch(group.high(i + ReadPath.PREFETCH_BATCH));
                 }
-                if (!group.isDrop(i) && isSeen(group.high(i), group.low(i), group.key(i))) {
+                if (isSeen(group.high(i), group.low(i), group.key(i))) {
                     complete &= record(group, i);
                 }
             }

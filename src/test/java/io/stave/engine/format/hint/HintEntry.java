@@ -1,6 +1,7 @@
 package io.stave.engine.format.hint;
 
 import io.stave.engine.format.segment.KeyEntry;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreId;
 import java.io.IOException;
@@ -19,7 +20,7 @@ record HintEntry(int kind, int flags, long sequence, int offset, int recordLengt
 
     static HintEntry of(KeyEntry entry) {
         return new HintEntry(
-                entry.kind(),
+                entry.kind().code,
                 entry.flags(),
                 entry.sequence(),
                 (int) entry.offset(),
@@ -40,7 +41,16 @@ record HintEntry(int kind, int flags, long sequence, int offset, int recordLengt
         byte[] bytes = key.getBytes(StandardCharsets.ISO_8859_1);
         ByteBuffer around = ByteBuffer.allocate(bytes.length + 10).put(5, bytes);
         writer.add(
-                new TestEntry(kind, flags, sequence, offset, recordLength, expiry, around, 5, bytes.length),
+                new TestEntry(
+                        RecordKind.of((byte) kind),
+                        flags,
+                        sequence,
+                        offset,
+                        recordLength,
+                        expiry,
+                        around,
+                        5,
+                        bytes.length),
                 fingerprint());
     }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreId;
 import java.io.IOException;
@@ -29,7 +30,9 @@ class HintWalkTest {
             for (int offset : offsets) {
                 byte[] key = ("key " + offset).getBytes(UTF_8);
                 writer.add(
-                        new TestEntry(1, 0, 5, offset, RECORD_LENGTH, 0, ByteBuffer.wrap(key), 0, key.length), offset);
+                        new TestEntry(
+                                RecordKind.PUT, 0, 5, offset, RECORD_LENGTH, 0, ByteBuffer.wrap(key), 0, key.length),
+                        offset);
             }
             writer.finish();
         }
@@ -97,7 +100,10 @@ class HintWalkTest {
             for (int i = 600; i > 0; i--) {
                 byte[] key = new byte[60_000];
                 ByteBuffer.wrap(key).putInt(i * 0x9E3779B9);
-                writer.add(new TestEntry(1, 0, i, i * 100_000L, 70_000, 0, ByteBuffer.wrap(key), 0, key.length), i);
+                writer.add(
+                        new TestEntry(
+                                RecordKind.PUT, 0, i, i * 100_000L, 70_000, 0, ByteBuffer.wrap(key), 0, key.length),
+                        i);
                 offsets.add(0, i * 100_000);
             }
             writer.finish();

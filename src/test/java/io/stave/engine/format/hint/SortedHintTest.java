@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.SimulatedDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -62,7 +63,9 @@ class SortedHintTest {
             Collections.shuffle(shuffled, random);
             for (byte[] key : shuffled) {
                 long sequence = keys.get(key);
-                writer.add(new TestEntry(1, 0, sequence, 64, 70_000, 0, ByteBuffer.wrap(key), 0, key.length), sequence);
+                writer.add(
+                        new TestEntry(RecordKind.PUT, 0, sequence, 64, 70_000, 0, ByteBuffer.wrap(key), 0, key.length),
+                        sequence);
             }
             writer.finish();
         }

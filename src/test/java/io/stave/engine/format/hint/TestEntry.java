@@ -1,11 +1,12 @@
 package io.stave.engine.format.hint;
 
 import io.stave.engine.format.segment.KeyEntry;
+import io.stave.engine.format.segment.RecordKind;
 import java.nio.ByteBuffer;
 
 /** An entry with arbitrary, possibly invalid fields. */
 public record TestEntry(
-        int kind,
+        RecordKind kind,
         int flags,
         long sequence,
         long offset,

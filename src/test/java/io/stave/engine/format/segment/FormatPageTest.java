@@ -28,7 +28,7 @@ class FormatPageTest {
         image.link(8192).put("apple", "red");
         int forced = image.end();
         return image.syncMarker(forced)
-                .add(RecordFormat.PUT, RecordFormat.CONTINUES | RecordFormat.EXPIRY, 42, EXPIRY, "pear", "green")
+                .add(RecordKind.PUT, RecordFormat.CONTINUES | RecordFormat.EXPIRY, 42, EXPIRY, "pear", "green")
                 .delete("apple");
     }
 

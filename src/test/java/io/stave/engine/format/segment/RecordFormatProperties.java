@@ -30,7 +30,7 @@ class RecordFormatProperties {
             @ForAll @Size(max = 300) byte[] value,
             @ForAll @IntRange(max = 100) int at,
             @ForAll int mask) {
-        int kind = blob ? RecordFormat.BLOB : RecordFormat.PUT;
+        RecordKind kind = blob ? RecordKind.BLOB : RecordKind.PUT;
         boolean expires = (flags & RecordFormat.EXPIRY) != 0;
         int length = RecordFormat.length(key.length, value.length, expires);
         ByteBuffer b = buffer(at + length + 10).position(3).limit(at + 5);
@@ -71,7 +71,7 @@ class RecordFormatProperties {
             @ForAll @Size(min = 1, max = 20) byte[] key, @ForAll @Size(max = 20) byte[] value, @ForAll int mask) {
         int length = RecordFormat.length(key.length, value.length, true);
         ByteBuffer b = buffer(length);
-        RecordFormat.putHeader(b, 0, RecordFormat.PUT, RecordFormat.EXPIRY, 1, key.length, value.length);
+        RecordFormat.putHeader(b, 0, RecordKind.PUT, RecordFormat.EXPIRY, 1, key.length, value.length);
         b.put(RecordFormat.keyOffset(0, RecordFormat.EXPIRY), key);
         b.put(RecordFormat.valueOffset(0, RecordFormat.EXPIRY, key.length), value);
         RecordFormat.writeChecksum(b, 0, length, mask);
@@ -102,7 +102,7 @@ class RecordFormatProperties {
     @Example
     void maximumLengthsFitTheHeaderFields() {
         ByteBuffer b = buffer(RecordFormat.HEADER_LENGTH);
-        RecordFormat.putHeader(b, 0, RecordFormat.PUT, 0, Long.MAX_VALUE, RecordFormat.MAX_KEY, RecordFormat.MAX_VALUE);
+        RecordFormat.putHeader(b, 0, RecordKind.PUT, 0, Long.MAX_VALUE, RecordFormat.MAX_KEY, RecordFormat.MAX_VALUE);
         assertEquals(RecordFormat.MAX_KEY, RecordFormat.keyLength(b, 0));
         assertEquals(RecordFormat.MAX_VALUE, RecordFormat.valueLength(b, 0));
         assertEquals(RecordFormat.MAX_LENGTH, RecordFormat.length(RecordFormat.MAX_KEY, RecordFormat.MAX_VALUE, true));
@@ -118,21 +118,21 @@ class RecordFormatProperties {
 
     @Example
     void invalidHeadersAreNotWritten() {
-        refused(0, 0, 1, 1, 0);
-        refused(5, 0, 1, 1, 0);
-        refused(RecordFormat.PUT, 4, 1, 1, 0);
-        refused(RecordFormat.PUT, 0, 0, 1, 0);
-        refused(RecordFormat.PUT, 0, 1, 0, 0);
-        refused(RecordFormat.PUT, 0, 1, RecordFormat.MAX_KEY + 1, 0);
-        refused(RecordFormat.PUT, 0, 1, 1, RecordFormat.MAX_VALUE + 1);
-        refused(RecordFormat.PUT, 0, 1, 1, -1);
-        refused(RecordFormat.TOMBSTONE, 0, 1, 1, 1);
-        refused(RecordFormat.TOMBSTONE, 0, 1, 0, 0);
-        refused(RecordFormat.TOMBSTONE, RecordFormat.EXPIRY, 1, 1, 0);
-        refused(RecordFormat.SYNC_MARKER, 0, SegmentHeader.LENGTH - 1, 0, 0);
-        refused(RecordFormat.SYNC_MARKER, 0, SegmentHeader.LENGTH, 1, 0);
-        refused(RecordFormat.SYNC_MARKER, 0, SegmentHeader.LENGTH, 0, 1);
-        refused(RecordFormat.SYNC_MARKER, RecordFormat.CONTINUES, SegmentHeader.LENGTH, 0, 0);
+        refused(RecordKind.of((byte) 0), 0, 1, 1, 0);
+        refused(RecordKind.of((byte) 5), 0, 1, 1, 0);
+        refused(RecordKind.PUT, 4, 1, 1, 0);
+        refused(RecordKind.PUT, 0, 0, 1, 0);
+        refused(RecordKind.PUT, 0, 1, 0, 0);
+        refused(RecordKind.PUT, 0, 1, RecordFormat.MAX_KEY + 1, 0);
+        refused(RecordKind.PUT, 0, 1, 1, RecordFormat.MAX_VALUE + 1);
+        refused(RecordKind.PUT, 0, 1, 1, -1);
+        refused(RecordKind.TOMBSTONE, 0, 1, 1, 1);
+        refused(RecordKind.TOMBSTONE, 0, 1, 0, 0);
+        refused(RecordKind.TOMBSTONE, RecordFormat.EXPIRY, 1, 1, 0);
+        refused(RecordKind.SYNC_MARKER, 0, SegmentHeader.LENGTH - 1, 0, 0);
+        refused(RecordKind.SYNC_MARKER, 0, SegmentHeader.LENGTH, 1, 0);
+        refused(RecordKind.SYNC_MARKER, 0, SegmentHeader.LENGTH, 0, 1);
+        refused(RecordKind.SYNC_MARKER, RecordFormat.CONTINUES, SegmentHeader.LENGTH, 0, 0);
     }
 
     @Property(tries = 200)
@@ -160,7 +160,7 @@ class RecordFormatProperties {
         return digest.value();
     }
 
-    private static void refused(int kind, int flags, long sequence, int keyLength, int valueLength) {
+    private static void refused(RecordKind kind, int flags, long sequence, int keyLength, int valueLength) {
         assertThrows(
                 IllegalArgumentException.class,
                 () -> RecordFormat.putHeader(buffer(100), 0, kind, flags, sequence, keyLength, valueLength));

@@ -17,7 +17,8 @@ final class SegmentImage {
     static final SegmentHeader HEADER = new SegmentHeader(STORE, 7, 1, 0);
 
     /** A record as seen by a visitor; keys and values have one character per byte. */
-    record Seen(long offset, int length, int kind, int flags, long sequence, long expiry, String key, String value) {
+    record Seen(
+            long offset, int length, RecordKind kind, int flags, long sequence, long expiry, String key, String value) {
 
         static Seen of(RecordCursor r) {
             return new Seen(
@@ -70,22 +71,22 @@ final class SegmentImage {
     }
 
     SegmentImage put(String key, String value) {
-        return add(RecordFormat.PUT, 0, ++sequence, 0, key, value);
+        return add(RecordKind.PUT, 0, ++sequence, 0, key, value);
     }
 
     SegmentImage putInBatch(String key, String value) {
-        return add(RecordFormat.PUT, RecordFormat.CONTINUES, ++sequence, 0, key, value);
+        return add(RecordKind.PUT, RecordFormat.CONTINUES, ++sequence, 0, key, value);
     }
 
     SegmentImage delete(String key) {
-        return add(RecordFormat.TOMBSTONE, 0, ++sequence, 0, key, "");
+        return add(RecordKind.TOMBSTONE, 0, ++sequence, 0, key, "");
     }
 
-    SegmentImage add(int kind, int flags, String key, String value) {
+    SegmentImage add(RecordKind kind, int flags, String key, String value) {
         return add(kind, flags, ++sequence, 0, key, value);
     }
 
-    SegmentImage add(int kind, int flags, long itsSequence, long expiry, String key, String value) {
+    SegmentImage add(RecordKind kind, int flags, long itsSequence, long expiry, String key, String value) {
         int length = RecordFormat.length(key.length(), value.length(), (flags & RecordFormat.EXPIRY) != 0);
         int at = reserve(length);
         RecordFormat.putHeader(bytes, at, kind, flags, itsSequence, key.length(), value.length());

@@ -27,17 +27,17 @@ import net.jqwik.api.constraints.IntRange;
 class SegmentScannerProperties {
 
     /** One appender operation. */
-    record Step(int kind, int flags, long expiry, String key, String value) {}
+    record Step(RecordKind kind, int flags, long expiry, String key, String value) {}
 
     @Provide
     Arbitrary<List<Step>> steps() {
         StringArbitrary text = Arbitraries.strings().withCharRange('\0', '\u00FF');
         Arbitrary<Step> step = Combinators.combine(
                         Arbitraries.frequency(
-                                Tuple.of(5, RecordFormat.PUT),
-                                Tuple.of(2, RecordFormat.TOMBSTONE),
-                                Tuple.of(1, RecordFormat.BLOB),
-                                Tuple.of(2, RecordFormat.SYNC_MARKER)),
+                                Tuple.of(5, RecordKind.PUT),
+                                Tuple.of(2, RecordKind.TOMBSTONE),
+                                Tuple.of(1, RecordKind.BLOB),
+                                Tuple.of(2, RecordKind.SYNC_MARKER)),
                         Arbitraries.integers().between(0, 3),
                         Arbitraries.longs(),
                         text.ofMinLength(1).ofMaxLength(12),
@@ -54,13 +54,13 @@ class SegmentScannerProperties {
         SegmentImage image = new SegmentImage();
         boolean inBatch = false;
         for (Step step : steps) {
-            if (step.kind == RecordFormat.SYNC_MARKER) {
+            if (step.kind == RecordKind.SYNC_MARKER) {
                 if (!inBatch) {
                     image.syncMarker(image.end());
                 }
                 continue;
             }
-            boolean tombstone = step.kind == RecordFormat.TOMBSTONE;
+            boolean tombstone = step.kind == RecordKind.TOMBSTONE;
             int flags = tombstone ? step.flags & RecordFormat.CONTINUES : step.flags;
             long next = image.records.size() + 1L;
             image.add(step.kind, flags, next, step.expiry, step.key, tombstone ? "" : step.value);

@@ -59,7 +59,7 @@ class SegmentScannerTest {
         image.scan(image.toBytes(), seen);
         assertEquals(image.records, seen);
         assertEquals(
-                1, seen.stream().filter(r -> r.kind() == RecordFormat.TOMBSTONE).count());
+                1, seen.stream().filter(r -> r.kind() == RecordKind.TOMBSTONE).count());
     }
 
     /** HaloDB's repair treated an empty value as the end of the file. */
@@ -116,7 +116,7 @@ class SegmentScannerTest {
     void scanStopsAtRecordWithOutOfOrderSequenceNumber() throws IOException {
         image.put("a", "1").put("b", "2");
         int end = image.end();
-        image.add(RecordFormat.PUT, 0, 2, 0, "b", "stale");
+        image.add(RecordKind.PUT, 0, 2, 0, "b", "stale");
         ScanResult result = image.scan(image.toBytes(), seen);
         assertEquals(Stop.STALE, result.stop());
         assertEquals(end, result.end());
@@ -132,7 +132,7 @@ class SegmentScannerTest {
     @Test
     void scanStopsAtRecordBelowSegmentsBaseSequence() throws IOException {
         SegmentImage later = new SegmentImage(new SegmentHeader(SegmentImage.STORE, 8, 100, 7));
-        later.add(RecordFormat.PUT, 0, 99, 0, "a", "stale");
+        later.add(RecordKind.PUT, 0, 99, 0, "a", "stale");
         assertEquals(Stop.STALE, later.scan(later.toBytes(), seen).stop());
         assertTrue(seen.isEmpty());
     }
@@ -188,7 +188,7 @@ class SegmentScannerTest {
 
     @Test
     void unknownRecordTypeIsReportedAsCorruption() throws IOException {
-        for (int[] header : new int[][] {{0, 0}, {5, 0}, {RecordFormat.PUT, 4}, {RecordFormat.TOMBSTONE, 1}}) {
+        for (int[] header : new int[][] {{0, 0}, {5, 0}, {RecordKind.PUT.code, 4}, {RecordKind.TOMBSTONE.code, 1}}) {
             SegmentImage strange = new SegmentImage().put("a", "");
             int length = strange.end() - SegmentHeader.LENGTH;
             ByteBuffer bytes = ByteBuffer.wrap(strange.toBytes()).order(ByteOrder.LITTLE_ENDIAN);
@@ -221,8 +221,7 @@ class SegmentScannerTest {
         image.put("a", "1");
         byte[] bytes = Arrays.copyOf(image.toBytes(), 64 * 1024);
         ByteBuffer header = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
-        RecordFormat.putHeader(
-                header, image.end(), RecordFormat.PUT, 0, 2, RecordFormat.MAX_KEY, RecordFormat.MAX_VALUE);
+        RecordFormat.putHeader(header, image.end(), RecordKind.PUT, 0, 2, RecordFormat.MAX_KEY, RecordFormat.MAX_VALUE);
         long before = Allocations.ofThisThread();
         ScanResult result = image.scan(bytes, seen);
         assertTrue(Allocations.ofThisThread() - before < 1024 * 1024, "allocated memory for an invalid length");

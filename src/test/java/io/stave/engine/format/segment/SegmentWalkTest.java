@@ -33,7 +33,7 @@ class SegmentWalkTest {
     private void fill() {
         image.put("a", "1").syncMarker(SegmentHeader.LENGTH);
         image.putInBatch("b", "2").delete("a").put("c", "3".repeat(3000));
-        image.add(RecordFormat.PUT, RecordFormat.EXPIRY, 9, 77, "d", "");
+        image.add(RecordKind.PUT, RecordFormat.EXPIRY, 9, 77, "d", "");
         image.syncMarker(image.end());
     }
 
