@@ -19,7 +19,6 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.stave.engine.Maintenance;
-import io.stave.engine.Storage;
 import io.stave.engine.WritePath;
 import io.stave.engine.events.JfrEvents;
 import io.stave.engine.io.RealDirectory;
@@ -130,7 +129,7 @@ class ArchitectureTest {
                 "io.stave.engine.transaction",
                 "io.stave.engine.drop",
                 "io.stave.engine.stats");
-        var coreParts = belongToAnyOf(Storage.class, WritePath.class, Maintenance.class);
+        var coreParts = belongToAnyOf(WritePath.class, Maintenance.class);
         forbid(
                 ENGINE.and(not(builtOnTheCore)).or(coreParts),
                 resideInAnyPackage("io.stave.engine.query..", "io.stave.engine.transaction", "io.stave.engine.drop"));
@@ -207,7 +206,7 @@ class ArchitectureTest {
 
         var chronicle = resideInAPackage("io.stave.engine.keydir.chronicle");
         forbid(not(chronicle), resideInAPackage("net.openhft.."));
-        forbid(not(chronicle.or(nameMatching("io\\.stave\\.engine\\.KeydirHandle"))), chronicle);
+        forbid(not(chronicle.or(nameMatching("io\\.stave\\.engine\\.storage\\.KeydirHandle"))), chronicle);
 
         var events = resideInAPackage("io.stave.engine.events");
         forbid(not(events.and(not(belongToAnyOf(JfrEvents.class)))), resideInAPackage("jdk.jfr.."));

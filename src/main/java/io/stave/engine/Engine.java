@@ -35,9 +35,11 @@ import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
+import io.stave.engine.lock.EagerInitialization;
 import io.stave.engine.lock.StackGuard;
 import io.stave.engine.read.PointReads;
 import io.stave.engine.spi.SelectiveCheckpoints;
+import io.stave.engine.storage.Storage;
 import io.stave.engine.transaction.RetryLoop;
 import io.stave.engine.transaction.TransactionContext;
 import io.stave.engine.transaction.TurnQueue;
@@ -64,30 +66,35 @@ public final class Engine extends AbstractStoreReader
         implements Stave, SelectiveCheckpoints, TransactionContext.Source {
 
     final StoreComponents components;
+    private final Storage storage;
     private final StoreCloser closer;
-    private final Options options;
+
     private final PutExpiry expiries;
     private final TransactionContext transactions;
 
-    private Engine(StoreComponents components, Options options) {
-        super(components.storage.reads, components.events, components.queries.keys(), components.queries.views());
+    private Engine(StoreComponents components) {
+        super(
+                components.storage.reads,
+                components.storage.events,
+                components.queries.keys(),
+                components.queries.views());
         this.components = components;
+        this.storage = components.storage;
         this.closer = new StoreCloser(components);
-        this.options = options;
-        this.expiries = new PutExpiry(components.writes.queue, components.storage.reads, components.storage.clock);
+        this.expiries = new PutExpiry(components.writes.queue, storage.reads, storage.clock);
         this.transactions = new TransactionContext(
                 this,
                 components.writes.queue,
-                components.storage.reads,
-                components.storage.clock,
-                components.events,
+                storage.reads,
+                storage.clock,
+                storage.events,
                 components.queries.keys(),
                 components.queries::transactionSnapshot,
-                components.storage.publication::published,
+                storage.publication::published,
                 this::submit,
                 components.writes.blobs::isBlobLength,
                 components.purger,
-                new TurnQueue(components.settings.clock(), components.storage.counters.transactions));
+                new TurnQueue(storage.settings.clock(), storage.counters.transactions));
     }
 
     /** Implements {@link Stave#open(Path, Options)}. */
@@ -114,7 +121,7 @@ public final class Engine extends AbstractStoreReader
     public static Stave open(StoreDirectory directory, Options options, EngineSettings settings) {
         EagerInitialization.run();
         try {
-            return new Engine(StoreOpener.open(directory, options, settings), options);
+            return new Engine(StoreOpener.open(directory, options, settings));
         } catch (IOException e) {
             throw cannotOpen(directory, e);
         } catch (UncheckedIOException e) {
@@ -201,7 +208,7 @@ public final class Engine extends AbstractStoreReader
         long millis = ExpiryClock.millis(expiry);
         for (PointReads.Stored there = expiries.stored(key); there != null; there = expiries.stored(key)) {
             ByteBuffer value = ByteBuffer.wrap(there.value());
-            Fingerprint fingerprint = components.storage.reads.fingerprint(key);
+            Fingerprint fingerprint = storage.reads.fingerprint(key);
             Durability durability = durability(writeOptions);
             // For a blob, only the reference is rewritten.
             Write again = there.blob()
@@ -230,14 +237,14 @@ public final class Engine extends AbstractStoreReader
     @Override
     public BlobUpload resumeUpload(long id) {
         StackGuard.ensureRoom();
-        components.storage.load.await();
+        storage.load.await();
         return components.writes.blobs.resumeUpload(id);
     }
 
     @Override
     public List<PendingUpload> uploads() {
         StackGuard.ensureRoom();
-        components.storage.load.await();
+        storage.load.await();
         return components.writes.blobs.uploads();
     }
 
@@ -298,13 +305,13 @@ public final class Engine extends AbstractStoreReader
 
     @Override
     public BatchResult apply(Batch batch, WriteOptions writeOptions) {
-        Object jfrEvent = components.events.beginOperation();
+        Object jfrEvent = storage.events.beginOperation();
         try {
             WriteRequest request = batch(batch, writeOptions);
             submit(request);
             return request.result();
         } finally {
-            components.events.ended(jfrEvent, "apply");
+            storage.events.ended(jfrEvent, "apply");
         }
     }
 
@@ -328,8 +335,7 @@ public final class Engine extends AbstractStoreReader
         if (batch.store() instanceof Engine owner && !owner.equals(this)) {
             throw new IllegalArgumentException("the batch uses key spaces of another store");
         }
-        return WriteRequest.of(
-                batch, components.storage.reads, components.storage.clock, durability(writeOptions), components.purger);
+        return WriteRequest.of(batch, storage.reads, storage.clock, durability(writeOptions), components.purger);
     }
 
     @Override
@@ -340,11 +346,11 @@ public final class Engine extends AbstractStoreReader
 
     @Override
     public void sync() {
-        Object jfrEvent = components.events.beginOperation();
+        Object jfrEvent = storage.events.beginOperation();
         try {
             components.writes.queue.sync();
         } finally {
-            components.events.ended(jfrEvent, "sync");
+            storage.events.ended(jfrEvent, "sync");
         }
     }
 
@@ -356,11 +362,11 @@ public final class Engine extends AbstractStoreReader
 
     @Override
     public Snapshot snapshot() {
-        Object jfrEvent = components.events.beginOperation();
+        Object jfrEvent = storage.events.beginOperation();
         try {
             return components.queries.snapshot();
         } finally {
-            components.events.ended(jfrEvent, "snapshot");
+            storage.events.ended(jfrEvent, "snapshot");
         }
     }
 
@@ -368,26 +374,26 @@ public final class Engine extends AbstractStoreReader
     public MergePlan planMerge() {
         StackGuard.ensureRoom();
         ensureOpen();
-        return components.errorHandler.reporting(() -> components.maintenance.merger.forecast(null));
+        return storage.errorHandler.reporting(() -> components.maintenance.merger.forecast(null));
     }
 
     @Override
     public MergePlan planMerge(Collection<Long> segmentIds) {
         StackGuard.ensureRoom();
         ensureOpen();
-        return components.errorHandler.reporting(() -> components.maintenance.merger.forecast(segmentIds));
+        return storage.errorHandler.reporting(() -> components.maintenance.merger.forecast(segmentIds));
     }
 
     @Override
     public MergeReport merge() {
         StackGuard.ensureRoom();
-        return components.errorHandler.reporting(() -> components.maintenance.merger.merge(null));
+        return storage.errorHandler.reporting(() -> components.maintenance.merger.merge(null));
     }
 
     @Override
     public MergeReport merge(Collection<Long> segmentIds) {
         StackGuard.ensureRoom();
-        return components.errorHandler.reporting(() -> components.maintenance.merger.merge(segmentIds));
+        return storage.errorHandler.reporting(() -> components.maintenance.merger.merge(segmentIds));
     }
 
     @Override
@@ -430,7 +436,7 @@ public final class Engine extends AbstractStoreReader
         StackGuard.ensureRoom();
         ensureOpen();
         Checkpoints.Destination destination = Checkpoints.Destination.of(Objects.requireNonNull(path, "directory"));
-        return components.errorHandler.reporting(() -> call.apply(components.maintenance.checkpoints, destination));
+        return storage.errorHandler.reporting(() -> call.apply(components.maintenance.checkpoints, destination));
     }
 
     @Override
@@ -456,7 +462,7 @@ public final class Engine extends AbstractStoreReader
     @Override
     public RecoveryReport recoveryReport() {
         StackGuard.ensureRoom();
-        return components.storage.load.awaitReport();
+        return storage.load.awaitReport();
     }
 
     @Override
@@ -466,8 +472,7 @@ public final class Engine extends AbstractStoreReader
             closeSortedView();
             closer.close();
         } catch (IOException e) {
-            throw new StoreIOException(
-                    "closing " + components.directory.path() + " failed: " + FileErrors.describe(e), e);
+            throw new StoreIOException("closing " + storage.directory.path() + " failed: " + FileErrors.describe(e), e);
         } finally {
             transactions.turns().close();
             closeRanges();
@@ -494,19 +499,19 @@ public final class Engine extends AbstractStoreReader
         }
         StackGuard.ensureRoom();
         BlobCommit.Condition blobCondition = new BlobCommit.Condition(condition, expectedVersion);
-        Object jfrEvent = components.events.beginOperation();
+        Object jfrEvent = storage.events.beginOperation();
         try {
             return components.writes.blobs.put(key, value, blobCondition, writeOptions);
         } catch (StoreIOException e) {
-            components.errorHandler.recoverable().failed(Work.WRITES, e);
+            storage.errorHandler.recoverable().failed(Work.WRITES, e);
             throw e;
         } finally {
-            components.events.ended(jfrEvent, operation);
+            storage.events.ended(jfrEvent, operation);
         }
     }
 
     private long write(String operation, Write write) {
-        Object jfrEvent = components.events.beginOperation();
+        Object jfrEvent = storage.events.beginOperation();
         try {
             while (true) {
                 try {
@@ -516,7 +521,7 @@ public final class Engine extends AbstractStoreReader
                 }
             }
         } finally {
-            components.events.ended(jfrEvent, operation);
+            storage.events.ended(jfrEvent, operation);
         }
     }
 
@@ -533,7 +538,7 @@ public final class Engine extends AbstractStoreReader
     private Write put(
             KeyBytes key, ByteBuffer value, Condition condition, long expectedVersion, WriteOptions writeOptions) {
         checkValue(value);
-        return put(key, value, components.storage.clock.expiry(writeOptions), condition, expectedVersion, writeOptions);
+        return put(key, value, storage.clock.expiry(writeOptions), condition, expectedVersion, writeOptions);
     }
 
     private Write put(
@@ -545,7 +550,7 @@ public final class Engine extends AbstractStoreReader
             WriteOptions writeOptions) {
         return Write.put(
                 key,
-                components.storage.reads.fingerprint(key),
+                storage.reads.fingerprint(key),
                 value,
                 expiry,
                 condition,
@@ -554,17 +559,16 @@ public final class Engine extends AbstractStoreReader
     }
 
     private Write delete(KeyBytes key, Condition condition, long expectedVersion, WriteOptions writeOptions) {
-        return Write.delete(
-                key, components.storage.reads.fingerprint(key), condition, expectedVersion, durability(writeOptions));
+        return Write.delete(key, storage.reads.fingerprint(key), condition, expectedVersion, durability(writeOptions));
     }
 
     @Override
     public Durability durability() {
-        return options.durability();
+        return storage.options.durability();
     }
 
     private Durability durability(WriteOptions writeOptions) {
-        return Write.durability(writeOptions, options);
+        return Write.durability(writeOptions, storage.options);
     }
 
     private static void checkValue(ByteBuffer value) {

@@ -17,19 +17,19 @@ final class LoadCompletion implements KeydirLoad.Observer {
     private final Recovery.Recovered recovered;
     private List<Long> orphanedBlobs = List.of();
 
-    LoadCompletion(StoreComponents store, Recovery.Recovered recovered) {
+    LoadCompletion(StoreComponents store) {
         this.store = store;
-        this.recovered = recovered;
+        this.recovered = store.storage.recovered;
     }
 
     @Override
     public void filled() throws IOException {
-        if (store.errorHandler.failed()) {
+        if (store.storage.errorHandler.failed()) {
             return; // a failed store must not modify any file (I8)
         }
         for (ListedSegment segment : recovered.manifest().segments()) {
             if (!store.closed) {
-                Recovery.trim(store.directory, recovered.manifest().storeId(), segment);
+                Recovery.trim(store.storage.directory, recovered.manifest().storeId(), segment);
             }
         }
         orphanedBlobs = recovered.blobs().reconcile();
@@ -45,8 +45,8 @@ final class LoadCompletion implements KeydirLoad.Observer {
             orphanedBlobs.forEach(id -> store.storage.pinnedFiles.deleteBlob(0, () -> store.writes.blobs.delete(id)));
         }
         for (ListedSegment segment : store.storage.load.unread()) {
-            if (!store.closed && !store.errorHandler.failed()) {
-                store.hintCheck.add(segment);
+            if (!store.closed && !store.storage.errorHandler.failed()) {
+                store.maintenance.hintCheck.add(segment);
             }
         }
     }
@@ -54,8 +54,8 @@ final class LoadCompletion implements KeydirLoad.Observer {
     @Override
     public void failed(Throwable failure) {
         if (failure instanceof CorruptionException damage) {
-            store.events.corruption(damage);
+            store.storage.events.corruption(damage);
         }
-        store.errorHandler.fail(failure);
+        store.storage.errorHandler.fail(failure);
     }
 }

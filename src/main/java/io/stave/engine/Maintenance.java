@@ -1,12 +1,11 @@
 package io.stave.engine;
 
-import io.stave.Options;
 import io.stave.engine.backup.Checkpoints;
 import io.stave.engine.common.Worker;
 import io.stave.engine.image.ImageSaver;
 import io.stave.engine.image.TableWriter;
 import io.stave.engine.lock.Platform;
-import io.stave.engine.log.EngineContext;
+import io.stave.engine.log.HintCheck;
 import io.stave.engine.merge.BackgroundMerge;
 import io.stave.engine.merge.CatchUp;
 import io.stave.engine.merge.CompressionPolicy;
@@ -15,10 +14,9 @@ import io.stave.engine.merge.MergeInputs;
 import io.stave.engine.merge.Merger;
 import io.stave.engine.merge.Sweeper;
 import io.stave.engine.merge.UnfinishedDrops;
-import io.stave.engine.recovery.KeydirLoad;
-import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.Segment;
-import io.stave.engine.write.Publication;
+import io.stave.engine.storage.Publication;
+import io.stave.engine.storage.Storage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -37,41 +35,30 @@ public final class Maintenance {
     final CatchUp catchUp;
     final ImageSaver imageSaver;
     final Checkpoints checkpoints;
+    final HintCheck hintCheck;
 
     private final Storage storage;
     private final WritePath writes;
     private final AtomicLong sealsAndSweeps = new AtomicLong();
 
-    Maintenance(Storage storage, WritePath writes, Options options, Reclaimer reclaimer, UnfinishedDrops drops) {
+    Maintenance(Storage storage, WritePath writes, UnfinishedDrops drops) {
         this.storage = storage;
         this.writes = writes;
-        EngineContext engine = storage.engine;
-        KeydirLoad load = storage.load;
         Publication publication = storage.publication;
         long sequenceAtOpen = publication.published();
-        this.sweeper = new Sweeper(engine, writes.keydirUpdater, writes.queue, Platform::nanoTime);
+        this.sweeper = new Sweeper(storage, writes.keydirUpdater, writes.queue, Platform::nanoTime);
         this.imageSaver = new ImageSaver(
-                engine,
-                load,
-                new TableWriter(engine, publication::published, writes::syncAndMark),
+                storage,
+                new TableWriter(storage, publication::published, writes::syncAndMark),
                 () -> publication.published() - sequenceAtOpen + writes.keydirUpdater.copies());
         storage.space.cache(imageSaver::evict);
-        this.checkpoints = new Checkpoints(
-                engine,
-                writes.queue,
-                writes.log,
-                writes.sealer,
-                () -> storage.pinnedFiles.pin(publication.published()),
-                storage.liveBlobs,
-                load,
-                imageSaver);
-        CompressionPolicy compression = new CompressionPolicy(options, engine);
-        InputDeleter deleter = new InputDeleter(engine, reclaimer, storage.pinnedFiles);
-        MergeInputs inputs = new MergeInputs(engine, deleter, compression);
+        this.checkpoints = new Checkpoints(storage, writes.queue, writes.log, writes.sealer, imageSaver);
+        CompressionPolicy compression = new CompressionPolicy(storage.options, storage);
+        InputDeleter deleter = new InputDeleter(storage);
+        MergeInputs inputs = new MergeInputs(storage, deleter, compression);
         this.merger = new Merger(
-                engine,
+                storage,
                 writes.keydirUpdater,
-                load::await,
                 writes.queue,
                 writes.log,
                 writes.sealer,
@@ -81,13 +68,9 @@ public final class Maintenance {
                 writes.controller,
                 drops);
         this.backgroundMerge = new BackgroundMerge(
-                engine,
-                options,
-                merger,
-                inputs,
-                writes.controller,
-                () -> Math.min(sweep(), compression.recheckNanos()));
-        this.catchUp = new CatchUp(engine, load::await, backgroundMerge, writes.sealer, imageSaver, drops);
+                storage, merger, inputs, writes.controller, () -> Math.min(sweep(), compression.recheckNanos()));
+        this.catchUp = new CatchUp(storage, backgroundMerge, writes.sealer, imageSaver, drops);
+        this.hintCheck = new HintCheck(storage, writes.sealer);
     }
 
     /** Removes expired keys, and returns the delay until the next sweep in nanoseconds. */
@@ -95,8 +78,7 @@ public final class Maintenance {
         storage.load.awaitInBackground(); // this also holds back merges, since the merge thread sweeps before it plans
         long next = sweeper.sweep();
         sealsAndSweeps.incrementAndGet();
-        if (storage.liveBlobs.anyUnreferenced()
-                && !storage.engine.errorHandler().failed()) {
+        if (storage.liveBlobs.anyUnreferenced() && !storage.errorHandler.failed()) {
             // Blobs have expired. The write leader deletes their files after an fsync.
             writes.queue.force();
         }

@@ -15,6 +15,7 @@ import io.stave.engine.common.EngineSettings;
 import io.stave.engine.io.FileErrors;
 import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.lock.EagerInitialization;
 import io.stave.engine.lock.StackGuard;
 import io.stave.engine.merge.MergePicker;
 import io.stave.engine.query.range.LiveKeys;

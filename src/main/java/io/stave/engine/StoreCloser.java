@@ -4,12 +4,12 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.StaveException;
 import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
-import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.format.summary.Summary;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.lock.StackGuard;
 import io.stave.engine.segments.Reclaimer;
+import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class StoreCloser {
 
     private final StoreComponents components;
+    private final Storage storage;
     private final Mutex lock = new Mutex(LockRank.CLOSE);
 
     /** Whether all background work has stopped. */
@@ -25,6 +26,7 @@ public final class StoreCloser {
 
     public StoreCloser(StoreComponents components) {
         this.components = components;
+        this.storage = components.storage;
     }
 
     /**
@@ -34,7 +36,7 @@ public final class StoreCloser {
      */
     public void close() throws IOException {
         StackGuard.ensureRoom();
-        if (components.writes.queue.inCallback() || components.events.isCurrentThread()) {
+        if (components.writes.queue.inCallback() || storage.events.isCurrentThread()) {
             // A thread that is already closing the store waits for callbacks and listeners, so blocking here would
             // deadlock.
             if (!lock.tryLock()) {
@@ -67,13 +69,13 @@ public final class StoreCloser {
         components.writes.sealer.close();
         failure = failure == null ? unreportedFailure() : failure;
         stopReads();
-        components.events.close();
-        boolean readersLeft = components.reclaimer.close();
+        storage.events.close();
+        boolean readersLeft = storage.reclaimer.close();
         if (!readersLeft) {
-            components.logger.warn(Reclaimer.STUCK_READ, null);
+            storage.logger.warn(Reclaimer.STUCK_READ, null);
         }
         try {
-            releaseResources(readersLeft);
+            storage.close(readersLeft, components.writes.log::close);
         } catch (IOException | RuntimeException e) {
             if (failure == null) {
                 throw e;
@@ -95,7 +97,7 @@ public final class StoreCloser {
             stopWriters(false);
             components.writes.sealer.close();
             stopReads();
-            releaseResources(components.reclaimer.close());
+            storage.close(storage.reclaimer.close(), components.writes.log::close);
         } catch (IOException | RuntimeException | Error e) {
             cause.addSuppressed(e);
         }
@@ -104,8 +106,8 @@ public final class StoreCloser {
     /** Stops all writers except the sealer, which is still needed. */
     private void stopWriters(boolean saveImage) {
         components.writes.sealer.stopRebuildingHints(); // first, because other components wait for the sealer
-        components.storage.load.cancel();
-        components.hintCheck.close();
+        storage.load.cancel();
+        components.maintenance.hintCheck.close();
         components.writes.blobs.close();
         components.maintenance.checkpoints.close();
         components.purger.close();
@@ -117,64 +119,64 @@ public final class StoreCloser {
             components.maintenance.imageSaver.saveBeforeClose();
         }
         if (!components.writes.queue.close()) {
-            components.logger.warn(
+            storage.logger.warn(
                     "closing without waiting for a future's callback, which has not returned. Later futures complete"
                             + " when it does. Block or call System.exit on another thread.",
                     null);
         }
         components.writes.periodicSync.close();
-        components.housekeeping.close();
-        if (!components.settings.inline()) {
+        components.ticker.close();
+        if (!storage.settings.inline()) {
             components.statsFile.close();
         }
-        components.storage.manifestEditor.ignoreFollowers();
+        storage.manifestEditor.ignoreFollowers();
     }
 
     private void stopReads() {
         components.queries.close();
-        components.storage.reads.close();
+        storage.reads.close();
         components.writes.changeSignal.changed(); // wakes change feed readers so that they see the close
     }
 
     /** Syncs and seals the log, and releases unused reserved sequences. A failed store is left untouched (I8). */
     private void settle() {
-        if (components.errorHandler.failed()) {
+        if (storage.errorHandler.failed()) {
             return;
         }
         components.writes.log.force();
-        components.storage.liveBlobs.takeUnreferenced().forEach(components.writes::removeBlob);
+        storage.liveBlobs.takeUnreferenced().forEach(components.writes::removeBlob);
         components.writes.log.end();
         if (components.writes.sealer.await() != null) {
-            components.logger.debug("closed with unsealed segments; the next open will seal them", null);
+            storage.logger.debug("closed with unsealed segments; the next open will seal them", null);
         }
-        if (components.errorHandler.failed()) {
+        if (storage.errorHandler.failed()) {
             return;
         }
         if (components.writes.log.unsealed().isEmpty()) {
             closeCleanly();
             saveSummary();
         }
-        components.storage.space.refill();
+        storage.space.refill();
     }
 
     /** Without it, the next open is only slower. */
     private void saveSummary() {
         try {
             Summary summary = components.queries.summary();
-            if (!summary.isEmpty() && components.storage.space.roomForOptionalFile(summary.length())) {
-                summary.write(components.directory);
+            if (!summary.isEmpty() && storage.space.roomForOptionalFile(summary.length())) {
+                summary.write(storage.directory);
             }
         } catch (IOException | StaveException e) {
-            components.logger.debug("could not write " + Summary.NAME, e);
+            storage.logger.debug("could not write " + Summary.NAME, e);
         }
     }
 
     /** Installs the final MANIFEST. A full disk is harmless here: the reserved sequences are just skipped. */
     private void closeCleanly() {
         try {
-            components.storage.manifestEditor.closeCleanly(components.writes.queue.lastSequence());
+            storage.manifestEditor.closeCleanly(components.writes.queue.lastSequence());
         } catch (StoreFullException e) {
-            components.logger.debug("no disk space to release the reserved versions", e);
+            storage.logger.debug("no disk space to release the reserved versions", e);
         }
     }
 
@@ -184,31 +186,10 @@ public final class StoreCloser {
      */
     private @Nullable RuntimeException unreportedFailure() {
         try {
-            components.errorHandler.throwIfUnreported();
+            storage.errorHandler.throwIfUnreported();
             return null;
         } catch (StoreFailedException e) {
             return e;
-        }
-    }
-
-    /**
-     * Frees memory if all readers have left. Closes the files, and releases the lock and the directory even on failure.
-     */
-    private void releaseResources(boolean readersLeft) throws IOException {
-        try (components.directory;
-                components.lock) {
-            components.storage.segments.all().forEach(segment -> segment.hint().close());
-            if (readersLeft) {
-                components.storage.segments.all().forEach(segment -> segment.mapping()
-                        .release());
-                components.storage.keydir.close();
-                components.storage.load.abandon();
-                components.reclaimer.close(); // frees the tables that the keydir just retired
-                components.keydirHandle.close();
-            }
-            components.writes.log.close();
-            ZstdLibrary.removeLender(components.storage.zstdLender);
-            components.storage.space.close();
         }
     }
 }

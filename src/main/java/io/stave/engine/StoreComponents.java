@@ -1,24 +1,21 @@
 package io.stave.engine;
 
-import io.stave.Options;
 import io.stave.Stats;
 import io.stave.StoreHealth;
 import io.stave.engine.changes.StoreChanges;
-import io.stave.engine.common.BackgroundErrorHandler;
-import io.stave.engine.common.EngineSettings;
-import io.stave.engine.common.EventDispatcher;
-import io.stave.engine.common.StoreLog;
+import io.stave.engine.changes.WriterChangeSource;
+import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.common.Worker;
-import io.stave.engine.disk.Reserve;
 import io.stave.engine.drop.Purger;
-import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.LockLostException;
 import io.stave.engine.lock.Platform;
 import io.stave.engine.query.Queries;
-import io.stave.engine.recovery.Recovery;
-import io.stave.engine.segments.Reclaimer;
-import io.stave.engine.segments.StoreLock;
+import io.stave.engine.stats.HealthReport;
 import io.stave.engine.stats.StatsFile;
 import io.stave.engine.stats.StatsReport;
+import io.stave.engine.storage.Storage;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
@@ -37,71 +34,54 @@ import java.util.function.LongSupplier;
  */
 public final class StoreComponents {
 
+    private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     public final Storage storage;
     public final WritePath writes;
     public final Maintenance maintenance;
     final Queries queries;
     final Purger purger;
-    final HintCheck hintCheck;
     final StoreChanges.Store changes;
 
-    final StoreDirectory directory;
-    final StoreLock lock;
-    final EngineSettings settings;
-    final EventDispatcher events;
-    final StoreLog logger;
-    final BackgroundErrorHandler errorHandler;
-    final Reclaimer reclaimer;
-    final KeydirHandle keydirHandle;
-
     private final StatsReport report;
-    private final HealthReport healthReport;
     final StatsFile statsFile;
-    final Worker housekeeping;
+
+    /** Runs {@link #tick}. */
+    final Worker ticker;
 
     /** Set by {@link StoreCloser} when a close begins. */
     volatile boolean closed;
 
-    /** Creates the components of a store that was recovered under {@code lock}. */
-    StoreComponents(StoreContext context, StoreLock lock, Reserve reserve, Recovery.Recovered recovered) {
-        Options options = context.options();
-        this.directory = context.directory();
-        this.lock = lock;
-        this.settings = context.settings();
-        this.events = context.events();
-        this.logger = new StoreLog(directory.path());
-        this.errorHandler = context.errorHandler();
-        this.reclaimer = context.reclaimer();
-        this.keydirHandle = context.keydirHandle();
-
-        this.storage = new Storage(context, reserve, recovered, this::wakeMerges);
-        this.queries = new Queries(
-                storage.engine,
-                storage.reading,
-                storage.publication,
-                storage.pinnedFiles,
-                storage.load,
-                reclaimer,
-                options.snapshotBytes());
-        this.writes = new WritePath(storage, options, queries, this::onSegmentSealed, this::onGarbage);
-        this.purger = new Purger(
-                storage.engine,
-                queries,
-                writes.queue,
-                writes.keydirUpdater,
-                writes.log,
-                storage.load,
-                options.mergePolicy(),
-                this::wakeMerges);
-        this.maintenance = new Maintenance(storage, writes, options, reclaimer, purger);
-        this.hintCheck = new HintCheck(storage.engine, recovered.hash(), writes.sealer);
+    StoreComponents(Storage storage) {
+        this.storage = storage;
+        this.queries = new Queries(storage);
+        this.writes = new WritePath(storage, queries, this::onSegmentSealed, this::onGarbage);
+        this.purger = new Purger(storage, queries, writes.queue, writes.keydirUpdater, writes.log, this::wakeMerges);
+        this.maintenance = new Maintenance(storage, writes, purger);
         this.changes = changeFeeds(storage.publication::published);
-
         this.report = new StatsReport(storage.counters, storage.load::report, storage.space.links()::bytes);
-        this.healthReport = new HealthReport(directory.path(), errorHandler, storage.space, storage.segments);
-        this.statsFile = new StatsFile(directory, this::peekStats, this::activity, storage.space::roomForOptionalFile);
-        this.housekeeping = storage.engine.worker(
-                "stave-stats", new Housekeeping(directory, statsFile, maintenance.imageSaver, errorHandler)::run);
+        this.statsFile =
+                new StatsFile(storage.directory, this::peekStats, this::activity, storage.space::roomForOptionalFile);
+        this.ticker = storage.worker("stave-stats", this::tick);
+    }
+
+    /**
+     * Checks the process lock, whose loss appends would not notice, paces the keydir image, and updates the STATS file.
+     * Returns the delay until the next whole second, so that all stores share one wake-up.
+     */
+    private long tick() {
+        try {
+            storage.directory.keepLock();
+            maintenance.imageSaver.tick();
+            if (statsFile.update()) {
+                storage.errorHandler.recoverable().succeeded(Work.STATS);
+            }
+        } catch (LockLostException e) {
+            storage.errorHandler.fail(e);
+        } catch (IOException | RuntimeException | Error e) {
+            storage.errorHandler.recoverable().failed(Work.STATS, e);
+        }
+        return TICK_NANOS - Platform.nanoTime() % TICK_NANOS;
     }
 
     /** Returns what change feeds need. {@code published} returns the sequence up to which writes are visible. */
@@ -116,12 +96,12 @@ public final class StoreComponents {
                         writes.queue::sync,
                         storage.manifestEditor,
                         writes.changeSignal,
-                        errorHandler),
+                        storage.errorHandler),
                 storage.reads,
                 storage.reading.hash(),
                 storage.reading.blobs(),
                 storage.clock,
-                events);
+                storage.events);
     }
 
     // These callbacks use a part that is created after their callers. So no constructor may call them or wake a worker:
@@ -152,19 +132,11 @@ public final class StoreComponents {
     }
 
     Stats peekStats() {
-        return report.of(
-                storage.keydir,
-                storage.segments,
-                storage.liveBlobs,
-                storage.pinnedFiles,
-                writes.queue,
-                maintenance.merger,
-                queries,
-                writes.controller,
-                storage.reads.drops());
+        return report.of(storage, writes.queue, maintenance.merger, queries, writes.controller);
     }
 
     StoreHealth health() {
-        return closed ? healthReport.ofClosed() : healthReport.ofOpen();
+        HealthReport health = new HealthReport(storage);
+        return closed ? health.ofClosed() : health.ofOpen();
     }
 }

@@ -1,26 +1,19 @@
 package io.stave.engine;
 
 import io.stave.Compression;
-import io.stave.Keydir;
-import io.stave.KeydirUnavailableException;
 import io.stave.Options;
 import io.stave.engine.blob.Blobs;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.StoreLog;
-import io.stave.engine.disk.Reserve;
 import io.stave.engine.format.compression.Dictionary;
-import io.stave.engine.format.compression.ZstdLibrary;
-import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.recovery.Recovery;
 import io.stave.engine.segments.Segment;
-import io.stave.engine.segments.StoreFiles;
-import io.stave.engine.segments.StoreLock;
+import io.stave.engine.storage.KeydirHandle;
+import io.stave.engine.storage.Storage;
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import org.jspecify.annotations.Nullable;
 
 /** Opens a store: acquires the lock, runs recovery, wires the components, and starts background work. */
 public final class StoreOpener {
@@ -34,7 +27,8 @@ public final class StoreOpener {
         EventDispatcher events = new EventDispatcher(directory.path(), options.listener(), settings);
         Object jfrEvent = events.beginOpen();
         try {
-            StoreComponents components = open(StoreContext.of(directory, options, events, settings));
+            StoreComponents components =
+                    open(new Storage(directory, options, events, settings, Blobs.oldestUpload(options)));
             events.opened(jfrEvent, components.storage.load.report());
             return components;
         } catch (IOException | RuntimeException | Error e) {
@@ -52,28 +46,18 @@ public final class StoreOpener {
         }
     }
 
-    private static StoreComponents open(StoreContext context) throws IOException {
-        StoreDirectory directory = context.directory();
-        StoreLock lock = null;
+    private static StoreComponents open(Storage storage) {
         StoreComponents components = null;
         try {
-            if (!context.options().createIfMissing() && !directory.exists(ManifestFile.NAME)) {
-                StoreFiles.checkNoDataFiles(directory);
-                throw new NoSuchFileException(
-                        ManifestFile.NAME, null, "there is no store, and createIfMissing is false");
-            }
-            lock = StoreLock.acquire(directory);
-            Reserve reserve = Reserve.open(directory);
-            Recovery.Recovered recovered = recover(context, reserve);
-            components = new StoreComponents(context, lock, reserve, recovered);
-            start(components, recovered, context.options());
-            if (context.options().keepChanges() != null) {
+            components = new StoreComponents(storage);
+            start(components);
+            if (storage.options.keepChanges() != null) {
                 components.changes.source().follow(); // records retention in the MANIFEST for read-only stores
             }
             return components;
-        } catch (IOException | RuntimeException | Error e) {
+        } catch (RuntimeException | Error e) {
             if (components == null) {
-                releaseAfterFailure(context, lock, e);
+                storage.abandon(e);
             } else {
                 new StoreCloser(components).abandon(e);
             }
@@ -81,60 +65,28 @@ public final class StoreOpener {
         }
     }
 
-    private static Recovery.Recovered recover(StoreContext context, Reserve reserve) throws IOException {
-        Options options = context.options();
-        try {
-            return new Recovery(
-                            context.directory(),
-                            options.recoveryProgress(),
-                            context.loadSettings(),
-                            reserve,
-                            Blobs.oldestUpload(options))
-                    .run();
-        } catch (OutOfMemoryError e) {
-            if (options.keydir() == Keydir.CHRONICLE) {
-                throw new KeydirUnavailableException(
-                        "The keys of this store do not fit in memory: " + e.getMessage()
-                                + ". Give the process more memory.",
-                        e);
-            }
-            throw e;
-        }
-    }
-
     /** Starts background work. */
-    private static void start(StoreComponents components, Recovery.Recovered recovered, Options options) {
+    private static void start(StoreComponents components) {
+        Storage storage = components.storage;
+        Recovery.Recovered recovered = storage.recovered;
         components.queries.restore(recovered.summary());
-        components.storage.space.refill();
-        ZstdLibrary.addLender(components.storage.zstdLender);
+        storage.start(components.maintenance.backgroundMerge::wake);
         components.writes.sealer.cleanUpAfterOpen(recovered.left(), recovered.withoutHint());
-        components.storage.load.start(new LoadCompletion(components, recovered));
-        boolean deferred = components.storage.load.isDeferred();
+        storage.load.start(new LoadCompletion(components));
+        boolean deferred = storage.load.isDeferred();
         // In these cases, only the merge thread knows whether there is anything to do.
         boolean undecided = deferred
-                || components.storage.segments.list().stream()
-                        .anyMatch(segment -> segment.earliestExpiry() != Segment.NO_EXPIRY);
-        if (!components.settings.inline()) {
+                || storage.segments.list().stream().anyMatch(segment -> segment.earliestExpiry() != Segment.NO_EXPIRY);
+        if (!storage.settings.inline()) {
             components.maintenance.catchUp.atOpen(undecided);
         }
         if (!deferred) {
             components.maintenance.backgroundMerge.start();
         }
         components.purger.wakeIfNeeded();
-        components.housekeeping.execute(StoreLog::prepare);
-        if (undecided || options.compression() != null) { // compression may not be ready yet
+        components.ticker.execute(StoreLog::prepare);
+        if (undecided || storage.options.compression() != null) { // compression may not be ready yet
             components.maintenance.backgroundMerge.wakeToSweep();
-        }
-    }
-
-    private static void releaseAfterFailure(StoreContext context, @Nullable StoreLock lock, Throwable cause) {
-        StoreDirectory directory = context.directory();
-        try (directory;
-                lock) {
-            context.reclaimer().close();
-            context.keydirHandle().close();
-        } catch (IOException | RuntimeException | Error e) {
-            cause.addSuppressed(e);
         }
     }
 }

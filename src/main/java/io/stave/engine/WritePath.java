@@ -8,11 +8,11 @@ import io.stave.engine.common.ChangeSignal;
 import io.stave.engine.disk.MergeController;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.log.ActiveLog;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.log.HintProducer;
 import io.stave.engine.log.PeriodicSync;
 import io.stave.engine.log.Sealer;
 import io.stave.engine.segments.PinnedFiles;
+import io.stave.engine.storage.Storage;
 import io.stave.engine.write.GroupCommit;
 import io.stave.engine.write.KeydirUpdater;
 import io.stave.engine.write.PublicationListener;
@@ -48,15 +48,15 @@ public final class WritePath {
      * @param sealed called by the sealer after each segment
      * @param garbage called by the leader with the bytes that a published group has turned into garbage
      */
-    WritePath(Storage storage, Options options, PublicationListener listener, Runnable sealed, LongConsumer garbage) {
-        EngineContext engine = storage.engine;
+    WritePath(Storage storage, PublicationListener listener, Runnable sealed, LongConsumer garbage) {
+        Options options = storage.options;
         this.pinnedFiles = storage.pinnedFiles;
-        HintProducer hints = new HintProducer(engine);
-        this.sealer = new Sealer(engine, hints, storage.reclaimer, sealed);
-        this.log = new ActiveLog(engine, options.segmentLength(), hints, sealer);
-        this.periodicSync = new PeriodicSync(log, this::appendSyncMarker, changeSignal, engine);
+        HintProducer hints = new HintProducer(storage);
+        this.sealer = new Sealer(storage, hints, sealed);
+        this.log = new ActiveLog(storage, options.segmentLength(), hints, sealer);
+        this.periodicSync = new PeriodicSync(log, this::appendSyncMarker, changeSignal, storage);
         this.keydirUpdater = new KeydirUpdater(
-                storage.keydir,
+                storage.reading.keydir(),
                 storage.reading.epoch(),
                 storage.segments,
                 storage.liveBlobs,
@@ -64,29 +64,14 @@ public final class WritePath {
                 listener,
                 hints::supersede);
         this.controller = new MergeController(
-                storage.segments,
-                engine.sizing(),
-                options.mergePolicy(),
-                engine.settings().clock(),
-                storage::calls);
+                storage.segments, storage.sizing, options.mergePolicy(), storage.settings.clock(), storage::calls);
         GroupCommit groupCommit = new GroupCommit(
-                engine,
-                log,
-                keydirUpdater,
-                periodicSync,
-                controller,
-                storage.liveBlobs,
-                changeSignal,
-                storage.load::isComplete,
-                garbage,
-                this::removeBlob);
+                storage, log, keydirUpdater, periodicSync, controller, changeSignal, garbage, this::removeBlob);
         this.queue = new WriteQueue(
-                engine, groupCommit, log.groupLimit(), options.asyncBytes(), storage.publication.published() + 1);
-        ReplacedBlobs replaced =
-                new ReplacedBlobs(storage.reads, storage.segments, storage.load::isComplete, this::removeBlob);
+                storage, groupCommit, log.groupLimit(), options.asyncBytes(), storage.publication.published() + 1);
+        ReplacedBlobs replaced = new ReplacedBlobs(storage, this::removeBlob);
         BlobCommit blobCommit = new BlobCommit(storage.reads, queue, storage.clock, replaced);
-        this.blobs = new Blobs(
-                engine.directory(), storage.manifestEditor, storage.space, engine.errorHandler(), blobCommit, options);
+        this.blobs = new Blobs(storage, blobCommit);
     }
 
     private void appendSyncMarker() {

@@ -54,7 +54,7 @@ public final class StoreInternals {
     /** Saves some tables of the keydir image, if the store has a compact keydir. */
     public static void saveTables(Stave store, IntPredicate chosen) {
         try {
-            if (components(store).storage.keydir instanceof CompactKeydir) {
+            if (components(store).storage.reading.keydir() instanceof CompactKeydir) {
                 imageSaver(store)
                         .save(IntStream.range(0, CompactKeydir.stripes())
                                 .filter(chosen)
@@ -89,7 +89,7 @@ public final class StoreInternals {
 
     /** Makes the check of skipped hints look at the store's clock. */
     static void wakeHintCheck(Stave store) {
-        components(store).hintCheck.worker.wake();
+        components(store).maintenance.hintCheck.worker.wake();
     }
 
     public static KeydirLoad keydirLoad(Stave store) {
@@ -118,6 +118,7 @@ public final class StoreInternals {
 
     public static CheckpointReport checkpoint(Stave store, StoreDirectory target, CheckpointOptions options) {
         return components(store)
+                .storage
                 .errorHandler
                 .reporting(() -> components(store).maintenance.checkpoints.take(step -> step.apply(target), options));
     }

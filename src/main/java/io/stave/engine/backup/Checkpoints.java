@@ -24,7 +24,6 @@ import io.stave.engine.lock.Mutex;
 import io.stave.engine.lock.Platform;
 import io.stave.engine.lock.StackGuard;
 import io.stave.engine.log.ActiveLog;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.log.Sealer;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.recovery.KeydirLoad;
@@ -33,6 +32,7 @@ import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.StoreFiles;
+import io.stave.engine.storage.Storage;
 import io.stave.engine.write.WriteQueue;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -142,27 +142,20 @@ public final class Checkpoints {
 
     private volatile boolean closed;
 
-    public Checkpoints(
-            EngineContext store,
-            WriteQueue writeQueue,
-            ActiveLog log,
-            Sealer sealer,
-            Supplier<FilePin> pin,
-            LiveBlobs liveBlobs,
-            KeydirLoad load,
-            ImageSaver imageSaver) {
-        this.directory = store.directory();
-        this.manifestEditor = store.manifestEditor();
-        this.reads = store.reads();
-        this.clock = store.clock();
-        this.errorHandler = store.errorHandler();
-        this.scheduler = store.settings().scheduler();
+    public Checkpoints(Storage store, WriteQueue writeQueue, ActiveLog log, Sealer sealer, ImageSaver imageSaver) {
+
+        this.directory = store.directory;
+        this.manifestEditor = store.manifestEditor;
+        this.reads = store.reads;
+        this.clock = store.clock;
+        this.errorHandler = store.errorHandler;
+        this.scheduler = store.settings.scheduler();
         this.writeQueue = writeQueue;
         this.log = log;
         this.sealer = sealer;
-        this.pin = pin;
-        this.liveBlobs = liveBlobs;
-        this.load = load;
+        this.pin = () -> store.pinnedFiles.pin(store.publication.published());
+        this.liveBlobs = store.liveBlobs;
+        this.load = store.load;
         this.imageSaver = imageSaver;
     }
 

@@ -21,6 +21,7 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.ObsoleteFiles;
+import io.stave.engine.storage.Storage;
 import io.stave.engine.write.DirectWriteGuard;
 import io.stave.engine.write.Write;
 import java.io.Closeable;
@@ -50,21 +51,15 @@ public final class Blobs {
     private final Set<OpenBlob> open = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
-    public Blobs(
-            StoreDirectory directory,
-            ManifestEditor manifestEditor,
-            DiskSpace space,
-            BackgroundErrorHandler errorHandler,
-            BlobCommit commit,
-            Options options) {
-        this.directory = directory;
-        this.manifestEditor = manifestEditor;
-        this.space = space;
-        this.errorHandler = errorHandler;
+    public Blobs(Storage store, BlobCommit commit) {
+        this.directory = store.directory;
+        this.manifestEditor = store.manifestEditor;
+        this.space = store.space;
+        this.errorHandler = store.errorHandler;
         this.commit = commit;
-        this.options = options;
+        this.options = store.options;
         this.uploads = new Uploads(this, directory, commit, options);
-        this.logger = new StoreLog(directory.path());
+        this.logger = store.logger;
         this.obsoleteFiles = new ObsoleteFiles(directory);
     }
 

@@ -9,10 +9,11 @@ import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.storage.Storage;
 import java.io.IOException;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +28,7 @@ public final class ReplacedBlobs {
 
     private final ReadPath reads;
     private final LiveSegments segments;
-    private final BooleanSupplier keydirLoaded;
+    private final KeydirLoad load;
     private final Consumer<BlobReference> removal;
 
     /**
@@ -35,17 +36,16 @@ public final class ReplacedBlobs {
      *
      * @param removal deletes an unreferenced blob. The end of the load may pass it the same one
      */
-    public ReplacedBlobs(
-            ReadPath reads, LiveSegments segments, BooleanSupplier keydirLoaded, Consumer<BlobReference> removal) {
-        this.reads = reads;
-        this.segments = segments;
-        this.keydirLoaded = keydirLoaded;
+    public ReplacedBlobs(Storage store, Consumer<BlobReference> removal) {
+        this.reads = store.reads;
+        this.segments = store.segments;
+        this.load = store.load;
         this.removal = removal;
     }
 
     /** Runs the write of a new blob's record, which fsyncs the log and returns 0 if its condition failed. */
     long replace(KeyBytes key, LongSupplier write) {
-        BlobReference previous = keydirLoaded.getAsBoolean() ? null : find(key);
+        BlobReference previous = load.isComplete() ? null : find(key);
         long version = write.getAsLong();
         if (previous != null && version != 0) {
             removal.accept(previous); // even if another write came in between, no later record refers to it

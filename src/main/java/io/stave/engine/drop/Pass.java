@@ -4,11 +4,11 @@ import io.stave.CorruptionException;
 import io.stave.StoreFullException;
 import io.stave.engine.drop.Purge.Phase;
 import io.stave.engine.format.segment.Drop;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.query.Queries;
 import io.stave.engine.query.snapshot.SeenRecords;
 import io.stave.engine.query.snapshot.Snapshots;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.storage.Storage;
 import io.stave.engine.write.KeydirUpdater;
 import io.stave.engine.write.WriteQueue;
 import java.util.ArrayList;
@@ -29,17 +29,16 @@ final class Pass {
     /**
      * What all passes work with.
      *
-     * @param automaticMerges whether merges run without a call
      * @param writtenBytes the total length of the tombstones and ends so far
      * @param madeGarbage called when merges have new work
      * @param ensureOpen throws if the work is cancelled
      */
     record Context(
-            EngineContext store,
+            Storage store,
             Queries queries,
             WriteQueue queue,
             KeydirUpdater keydir,
-            boolean automaticMerges,
+
             AtomicLong writtenBytes,
             Runnable madeGarbage,
             Runnable ensureOpen) {}
@@ -62,10 +61,10 @@ final class Pass {
     Pass(Context context, WaitPolicy.Mode mode) {
         this.context = context;
         this.mode = mode;
-        this.reads = context.store.reads();
+        this.reads = context.store.reads;
         this.snapshots = context.queries.snapshots();
-        this.policy = new WaitPolicy(context.store, snapshots, context.automaticMerges, mode);
-        this.stepKeys = context.store.settings().dropStepKeys();
+        this.policy = new WaitPolicy(context.store, snapshots, mode);
+        this.stepKeys = context.store.settings.dropStepKeys();
         this.tombstones = new Tombstones(reads, context.queue, stepKeys / 2, context.writtenBytes);
     }
 
@@ -167,9 +166,8 @@ final class Pass {
         if (!purge.oldest().silent()) {
             // For all drops, which spares the others a MANIFEST each (I14).
             List<Drop> unfinished = reads.drops().list();
-            context.store
-                    .manifestEditor()
-                    .giveUpChanges(unfinished.get(unfinished.size() - 1).sequence());
+            context.store.manifestEditor.giveUpChanges(
+                    unfinished.get(unfinished.size() - 1).sequence());
         }
         step.release(reads, context.keydir);
         purge.released(step, policy.now());

@@ -3,7 +3,6 @@ package io.stave.engine.drop;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.DiskRoom;
 import io.stave.MergePlan;
-import io.stave.MergePolicy;
 import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
@@ -14,13 +13,11 @@ import io.stave.engine.format.segment.Drop;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.ActiveLog;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.merge.UnfinishedDrops;
 import io.stave.engine.query.Queries;
-import io.stave.engine.read.ReadPath;
-import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.SegmentAppender;
+import io.stave.engine.storage.Storage;
 import io.stave.engine.write.DropAdmission;
 import io.stave.engine.write.KeydirUpdater;
 import io.stave.engine.write.WriteQueue;
@@ -49,10 +46,8 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final EngineContext store;
-    private final ReadPath reads;
+    private final Storage store;
     private final ActiveLog log;
-    private final KeydirLoad load;
     private final Pass.Context context;
     private final DropLimit limit = new DropLimit();
     private final Worker worker;
@@ -70,20 +65,15 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
 
     /** {@code madeGarbage} is called when merges have new work. */
     public Purger(
-            EngineContext store,
+            Storage store,
             Queries queries,
             WriteQueue queue,
             KeydirUpdater keydir,
             ActiveLog log,
-            KeydirLoad load,
-            MergePolicy policy,
             Runnable madeGarbage) {
         this.store = store;
-        this.reads = store.reads();
         this.log = log;
-        this.load = load;
-        this.context = new Pass.Context(
-                store, queries, queue, keydir, policy.isAutomatic(), new AtomicLong(), madeGarbage, this::ensureOpen);
+        this.context = new Pass.Context(store, queries, queue, keydir, new AtomicLong(), madeGarbage, this::ensureOpen);
         this.purges = new PurgeQueue(queue.lastSequence());
         this.worker = store.worker("stave-drop", this::work);
     }
@@ -91,11 +81,11 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
     /** Wakes the worker for new drops. Called by the open, and by the leader after each group. */
     @SuppressWarnings("ReferenceEquality") // identity is meant
     public void wakeIfNeeded() {
-        Drops now = reads.drops();
+        Drops now = store.reads.drops();
         if (now != seen) {
             limit.changed(seen, now);
             seen = now;
-            if (!now.isEmpty() && !store.settings().inline()) {
+            if (!now.isEmpty() && !store.settings.inline()) {
                 worker.wake();
             }
         }
@@ -104,11 +94,11 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
     /** At the limit, the caller finishes drops itself, and so also learns why that fails. */
     @Override
     public boolean admit() {
-        while (limit.isReached(reads.drops())) {
-            load.await();
+        while (limit.isReached(store.reads.drops())) {
+            store.load.await();
             boolean unused = pass(Mode.ADMISSION, Long.MAX_VALUE);
         }
-        boolean followed = store.manifestEditor().retention().isOn();
+        boolean followed = store.manifestEditor.retention().isOn();
         if (!isDiskLow()) {
             return !followed;
         }
@@ -121,14 +111,14 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
 
     private boolean isDiskLow() {
         try {
-            return store.space().pressure() != DiskRoom.Level.AMPLE;
+            return store.space.pressure() != DiskRoom.Level.AMPLE;
         } catch (IOException e) {
             return false; // the write will report it
         }
     }
 
     private boolean isTooLongForAHome(SegmentAppender unsealed) {
-        return unsealed.segment().liveBytes() > store.sizing().now() / HOME_DIVISOR;
+        return unsealed.segment().liveBytes() > store.sizing.now() / HOME_DIVISOR;
     }
 
     @Override
@@ -136,8 +126,8 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
         lock.lock();
         try {
             ensureOpen(); // a close waits for the lock before it frees the keydir
-            return planner.apply(PurgeForecast.of(
-                    reads, context.queries(), context.keydir(), store.settings().dropStepKeys()));
+            return planner.apply(
+                    PurgeForecast.of(store.reads, context.queries(), context.keydir(), store.settings.dropStepKeys()));
         } finally {
             lock.unlock();
         }
@@ -160,11 +150,11 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
 
     /** Drops that begin meanwhile may be left, or the call might never return. */
     private boolean run(Mode mode) {
-        List<Drop> before = reads.drops().list();
+        List<Drop> before = store.reads.drops().list();
         if (before.isEmpty()) {
             return false;
         }
-        load.await();
+        store.load.await();
         while (pass(mode, before.get(before.size() - 1).sequence())) {}
         return true;
     }
@@ -172,19 +162,19 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
     /** Runs one pass, and returns the delay in nanoseconds until the next. */
     public long work() {
         try {
-            if (reads.drops().isEmpty()) {
+            if (store.reads.drops().isEmpty()) {
                 return Worker.UNTIL_WOKEN;
             }
-            load.awaitInBackground();
+            store.load.awaitInBackground();
             boolean worked = pass(Mode.BACKGROUND, Long.MAX_VALUE);
-            store.errorHandler().recoverable().succeeded(Work.DROPS);
+            store.errorHandler.recoverable().succeeded(Work.DROPS);
             return worked ? 0 : POLL_NANOS;
         } catch (StoreClosedException | StoreFailedException e) {
             return Worker.UNTIL_WOKEN;
         } catch (RuntimeException | OutOfMemoryError e) {
             // The advice in a StoreFullException is meant for a caller, and the full disk is reported anyway.
             if (!(e instanceof StoreFullException)) {
-                store.errorHandler().recoverable().failed(Work.DROPS, e);
+                store.errorHandler.recoverable().failed(Work.DROPS, e);
             }
             return RETRY_NANOS;
         }
@@ -204,7 +194,7 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
         if (closed) {
             throw new StoreClosedException();
         }
-        store.errorHandler().check();
+        store.errorHandler.check();
     }
 
     /** Cancels all work after its current step. The next open resumes it. */

@@ -1,11 +1,11 @@
 package io.stave.engine.drop;
 
 import io.stave.DiskRoom;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.query.snapshot.DelayedDrop;
 import io.stave.engine.query.snapshot.Snapshots;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -38,19 +38,17 @@ final class WaitPolicy {
         AFTER_MERGE
     }
 
-    private final EngineContext store;
+    private final Storage store;
     private final ReadPath reads;
     private final Snapshots snapshots;
-    private final boolean automaticMerges;
     private final Mode mode;
     private @Nullable DiskRoom room;
     private long spentBytes;
 
-    WaitPolicy(EngineContext store, Snapshots snapshots, boolean automaticMerges, Mode mode) {
+    WaitPolicy(Storage store, Snapshots snapshots, Mode mode) {
         this.store = store;
-        this.reads = store.reads();
+        this.reads = store.reads;
         this.snapshots = snapshots;
-        this.automaticMerges = automaticMerges;
         this.mode = mode;
     }
 
@@ -73,9 +71,7 @@ final class WaitPolicy {
 
     /** Followers wait for the tombstones, so those go ahead while snapshots can spare the memory. */
     boolean ignoresSnapshots(Purge purge) {
-        return purge.isForced()
-                || (!purge.oldest().silent()
-                        && snapshots.canSpare(2 * store.settings().dropStepKeys()));
+        return purge.isForced() || (!purge.oldest().silent() && snapshots.canSpare(2 * store.settings.dropStepKeys()));
     }
 
     /** Whether no snapshot that saw one of the withheld keys is open any more. */
@@ -113,13 +109,14 @@ final class WaitPolicy {
         }
         return mode == Mode.BEFORE_MERGE
                 || room().level() == DiskRoom.Level.EXHAUSTED
-                || (cost.worthMerging() && !(purge.isReleased() && automaticMerges));
+                || (cost.worthMerging()
+                        && !(purge.isReleased() && store.options.mergePolicy().isAutomatic()));
     }
 
     private DiskRoom room() {
         if (room == null) {
             try {
-                room = store.space().room();
+                room = store.space.room();
             } catch (IOException e) {
                 room = new DiskRoom(DiskRoom.Level.AMPLE, Long.MAX_VALUE, Long.MAX_VALUE); // the write will report it
             }
@@ -147,7 +144,7 @@ final class WaitPolicy {
 
     private boolean delaysTooMuchGarbage(List<Purge> postponed) {
         long live = reads.segments().stream().mapToLong(Segment::liveBytes).sum();
-        long limit = Math.max(MAX_DELAYED_SEGMENTS * store.sizing().now(), live / MAX_DELAYED_DIVISOR);
+        long limit = Math.max(MAX_DELAYED_SEGMENTS * store.sizing.now(), live / MAX_DELAYED_DIVISOR);
         return DelayedDrop.garbageInHomes(delayed(postponed), reads.liveSegments()) > limit;
     }
 
@@ -159,6 +156,6 @@ final class WaitPolicy {
     }
 
     long now() {
-        return store.settings().clock().nanos();
+        return store.settings.clock().nanos();
     }
 }

@@ -4,7 +4,6 @@ import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
 import io.stave.engine.common.RecoverableErrors.Work;
-import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
 import io.stave.engine.format.image.KeydirImage;
 import io.stave.engine.format.manifest.History;
@@ -12,8 +11,8 @@ import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.lock.Platform;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.recovery.KeydirLoad;
+import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -63,7 +62,7 @@ public final class ImageSaver {
         boolean run() throws IOException;
     }
 
-    private final EngineContext store;
+    private final Storage store;
     private final KeydirLoad load;
     private final TableWriter writer;
     private final LongSupplier changes;
@@ -97,9 +96,9 @@ public final class ImageSaver {
     private volatile boolean upToDate;
 
     /** {@code changes} counts the records that were written or moved since the open. */
-    public ImageSaver(EngineContext store, KeydirLoad load, TableWriter writer, LongSupplier changes) {
+    public ImageSaver(Storage store, TableWriter writer, LongSupplier changes) {
         this.store = store;
-        this.load = load;
+        this.load = store.load;
         this.writer = writer;
         this.changes = changes;
         this.onDisk = new AtomicBoolean(load.image().exists());
@@ -119,7 +118,7 @@ public final class ImageSaver {
     /** An existing image is kept down to half the threshold. */
     private boolean isWanted() {
         return load.keydir() instanceof CompactKeydir keydir
-                && keydir.count() >= store.settings().imageKeys() / (onDisk.get() ? 2 : 1);
+                && keydir.count() >= store.settings.imageKeys() / (onDisk.get() ? 2 : 1);
     }
 
     /** Saves one batch, and returns whether more may be due. {@code catchUp} includes all tables that are behind. */
@@ -132,12 +131,12 @@ public final class ImageSaver {
         saving.lock();
         try {
             upToDate = false;
-            return !store.errorHandler().failed() && step.run();
+            return !store.errorHandler.failed() && step.run();
         } catch (StoreClosedException | StoreFailedException e) {
             return false; // a stopped store reports its failure to the next writer
         } catch (IOException | StaveException | UncheckedIOException | OutOfMemoryError e) {
             nextAttempt = Platform.nanoTime() + RETRY_NANOS;
-            store.errorHandler().recoverable().failed(Work.IMAGE, e);
+            store.errorHandler.recoverable().failed(Work.IMAGE, e);
             return false;
         } finally {
             saving.unlock();
@@ -163,7 +162,7 @@ public final class ImageSaver {
             return false;
         }
         // A new image must fit twice, so that it is not evicted as soon as it is complete.
-        if (!store.space().roomForCache(2 * (onDisk.get() ? bytes / CompactKeydir.stripes() * tables.size() : bytes))) {
+        if (!store.space.roomForCache(2 * (onDisk.get() ? bytes / CompactKeydir.stripes() * tables.size() : bytes))) {
             nextAttempt = started + RETRY_NANOS;
             return false;
         }
@@ -180,8 +179,8 @@ public final class ImageSaver {
 
     private SavePolicy policy() {
         if (policy == null) {
-            policy = new SavePolicy(store.settings().imageKeys() / 2);
-            History history = store.manifestEditor().history();
+            policy = new SavePolicy(store.settings.imageKeys() / 2);
+            History history = store.manifestEditor.history();
             for (int table = 0; table < CompactKeydir.stripes(); table++) {
                 // A table is valid only while the MANIFEST lists its epoch.
                 if (load.image().isUsable(table)
@@ -238,9 +237,9 @@ public final class ImageSaver {
         long keys = load.keydir().count();
         SavePolicy current = policy();
         batch.tables.forEach(table -> current.saved(table, batch.changes, keys));
-        store.errorHandler().recoverable().succeeded(Work.IMAGE);
+        store.errorHandler.recoverable().succeeded(Work.IMAGE);
         if (!onDisk.get()) { // evicted meanwhile
-            KeydirImage.delete(store.directory());
+            KeydirImage.delete(store.directory);
         }
         return true;
     }
@@ -297,15 +296,15 @@ public final class ImageSaver {
      * waits for the leader.
      */
     public boolean evict() {
-        if (store.errorHandler().failed() || !onDisk.getAndSet(false)) {
+        if (store.errorHandler.failed() || !onDisk.getAndSet(false)) {
             return false;
         }
         upToDate = false;
         publishInBackground();
         try {
-            return KeydirImage.delete(store.directory());
+            return KeydirImage.delete(store.directory);
         } catch (IOException e) {
-            new StoreLog(store.directory().path()).debug("could not delete the keydir image", e);
+            store.logger.debug("could not delete the keydir image", e);
             return false;
         }
     }
@@ -326,7 +325,7 @@ public final class ImageSaver {
     /** Spends a moment of a clean close on the tables that are behind. */
     public void saveBeforeClose() {
         closeDeadline = Platform.nanoTime() + CLOSE_NANOS;
-        boolean more = !store.settings().inline() && load.isComplete();
+        boolean more = !store.settings.inline() && load.isComplete();
         while (more && !isPastCloseDeadline()) {
             more = saveDue(true);
         }

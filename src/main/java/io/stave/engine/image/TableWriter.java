@@ -11,10 +11,10 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.keydir.TableShape;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.ObsoleteFiles;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TableWriter {
 
-    private final EngineContext store;
+    private final Storage store;
     private final StoreDirectory directory;
     private final LongSupplier published;
     private final Runnable syncLog;
@@ -56,9 +56,9 @@ public final class TableWriter {
      * @param published returns the sequence up to which all writes are in the keydir
      * @param syncLog fsyncs the log and appends a sync marker
      */
-    public TableWriter(EngineContext store, LongSupplier published, Runnable syncLog) {
+    public TableWriter(Storage store, LongSupplier published, Runnable syncLog) {
         this.store = store;
-        this.directory = store.directory();
+        this.directory = store.directory;
         this.published = published;
         this.syncLog = syncLog;
     }
@@ -71,7 +71,7 @@ public final class TableWriter {
      */
     List<Integer> prepare(CompactKeydir keydir, List<Integer> wanted, BooleanSupplier stop) throws IOException {
         List<Integer> tables = new ArrayList<>();
-        store.manifestEditor().persistHistory();
+        store.manifestEditor.persistHistory();
         try {
             for (int table : wanted) {
                 tables.add(table);
@@ -83,7 +83,7 @@ public final class TableWriter {
             syncLog.run();
             return tables;
         } catch (ForceFailedException e) {
-            throw store.errorHandler().stop(e);
+            throw store.errorHandler.stop(e);
         } catch (IOException | RuntimeException | Error e) {
             discard(tables);
             throw e;
@@ -106,7 +106,7 @@ public final class TableWriter {
 
     /** Deletes prepared tables, unless the store has stopped (I8). */
     void discard(List<Integer> tables) {
-        if (!store.errorHandler().failed()) {
+        if (!store.errorHandler.failed()) {
             tables.stream().map(TableWriter::temporaryName).forEach(new ObsoleteFiles(directory)::delete);
         }
     }
@@ -117,7 +117,7 @@ public final class TableWriter {
 
     private void write(CompactKeydir keydir, int table) throws IOException {
         long watermark = published.getAsLong();
-        List<SegmentEntry> segments = store.segments().list().stream()
+        List<SegmentEntry> segments = store.segments.list().stream()
                 .filter(TableWriter::isIdentifiable)
                 .map(TableWriter::entry)
                 .toList();
@@ -129,17 +129,17 @@ public final class TableWriter {
         } while (shape == null);
         long lastSequence = lastAppended();
 
-        ManifestEditor manifest = store.manifestEditor();
+        ManifestEditor manifest = store.manifestEditor;
         TableHeader header = new TableHeader(
                 manifest.storeId(),
                 table,
                 watermark,
                 lastSequence,
                 manifest.history().idAt(lastSequence),
-                TableHeader.hashCheck(store.hash()),
+                TableHeader.hashCheck(store.hash),
                 shape,
                 stillListed(segments));
-        store.errorHandler().check();
+        store.errorHandler.check();
         try (WritableFile file = new IncrementalSyncFile(directory.create(temporaryName(table)))) {
             TableFile.write(file, header, slots);
             file.force();
@@ -156,7 +156,7 @@ public final class TableWriter {
      * previous MANIFEST lacks those outputs, so it must replay the inputs.
      */
     private List<SegmentEntry> stillListed(List<SegmentEntry> segments) {
-        Set<Long> listed = store.manifestEditor().manifest().segments().stream()
+        Set<Long> listed = store.manifestEditor.manifest().segments().stream()
                 .map(ListedSegment::id)
                 .collect(Collectors.toSet());
         return segments.stream()
@@ -177,7 +177,7 @@ public final class TableWriter {
 
     private long lastAppended() {
         long last = 0;
-        for (Segment segment : store.segments().list()) {
+        for (Segment segment : store.segments.list()) {
             if (segment.maxSequence() >= segment.minSequence()) {
                 last = Math.max(last, segment.maxSequence());
             }

@@ -20,6 +20,7 @@ import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.SegmentAppender;
+import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -69,21 +70,21 @@ public final class ActiveLog implements AutoCloseable {
     /** The preallocated segment that was still unused when the log was closed. Closing thread only. */
     private @Nullable SegmentAppender unused;
 
-    public ActiveLog(EngineContext store, long segmentLength, HintProducer hints, Sealer sealer) {
-        this.leadership = store.leadership();
-        this.directory = store.directory();
-        this.manifestEditor = store.manifestEditor();
-        this.segments = store.segments();
-        this.errorHandler = store.errorHandler();
-        this.space = store.space();
-        this.sizing = store.sizing();
+    public ActiveLog(Storage store, long segmentLength, HintProducer hints, Sealer sealer) {
+        this.leadership = store.leadership;
+        this.directory = store.directory;
+        this.manifestEditor = store.manifestEditor;
+        this.segments = store.segments;
+        this.errorHandler = store.errorHandler;
+        this.space = store.space;
+        this.sizing = store.sizing;
         this.groupLimit = (int) Math.min(GroupRecords.CAPACITY, Math.max(0, segmentLength - SegmentHeader.LENGTH));
         this.next = new SegmentPreallocator(store);
         this.hints = hints;
         this.sealer = sealer;
-        this.forceNanos = store.counters().forceNanos;
-        this.counters = store.counters();
-        this.events = store.events();
+        this.forceNanos = store.counters.forceNanos;
+        this.counters = store.counters;
+        this.events = store.events;
     }
 
     /** The maximum size of a group in bytes, chosen so that it fits into one segment. */

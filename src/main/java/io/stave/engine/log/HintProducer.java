@@ -22,6 +22,7 @@ import io.stave.engine.segments.HintBuilder;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ObsoleteFiles;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -63,15 +64,15 @@ public final class HintProducer {
     /** The collected entries of the active segment. Write leader only. */
     private HintBuffer current;
 
-    public HintProducer(EngineContext store) {
-        this.directory = store.directory();
-        this.segments = store.segments();
-        this.builder = store.hints();
+    public HintProducer(Storage store) {
+        this.directory = store.directory;
+        this.segments = store.segments;
+        this.builder = store.hints;
         this.current = builder.newBuffer();
-        this.space = store.space();
+        this.space = store.space;
         this.obsoleteFiles = new ObsoleteFiles(directory);
-        this.logger = new StoreLog(directory.path());
-        this.errorHandler = store.errorHandler();
+        this.logger = store.logger;
+        this.errorHandler = store.errorHandler;
     }
 
     // ---- write leader

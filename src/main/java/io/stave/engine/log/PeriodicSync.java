@@ -5,6 +5,7 @@ import io.stave.engine.common.ChangeSignal;
 import io.stave.engine.common.Worker;
 import io.stave.engine.io.SyncInterval;
 import io.stave.engine.lock.Platform;
+import io.stave.engine.storage.Storage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -65,12 +66,12 @@ public final class PeriodicSync {
     int checks;
 
     /** Creates the syncer. {@code appendSyncMarker} makes the write leader append a marker. */
-    public PeriodicSync(ActiveLog log, Runnable appendSyncMarker, ChangeSignal changeSignal, EngineContext store) {
+    public PeriodicSync(ActiveLog log, Runnable appendSyncMarker, ChangeSignal changeSignal, Storage store) {
 
         this.log = log;
         this.appendSyncMarker = appendSyncMarker;
         this.changeSignal = changeSignal;
-        this.checksIdle = !store.settings().inline();
+        this.checksIdle = !store.settings.inline();
         this.worker = store.worker("stave-force", this::workWhenDue);
     }
 

@@ -14,6 +14,7 @@ import io.stave.engine.segments.ObsoleteFiles;
 import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.SegmentAppender;
+import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -43,14 +44,14 @@ public final class Sealer {
     private @Nullable StaveException failure;
 
     /** Creates a sealer that runs {@code afterSeal} after each segment. */
-    public Sealer(EngineContext store, HintProducer hints, Reclaimer reclaimer, Runnable afterSeal) {
-        this.obsoleteFiles = new ObsoleteFiles(store.directory());
-        this.manifestEditor = store.manifestEditor();
-        this.segments = store.segments();
+    public Sealer(Storage store, HintProducer hints, Runnable afterSeal) {
+        this.obsoleteFiles = new ObsoleteFiles(store.directory);
+        this.manifestEditor = store.manifestEditor;
+        this.segments = store.segments;
         this.hints = hints;
-        this.reclaimer = reclaimer;
-        this.logger = new StoreLog(store.directory().path());
-        this.errorHandler = store.errorHandler();
+        this.reclaimer = store.reclaimer;
+        this.logger = store.logger;
+        this.errorHandler = store.errorHandler;
         this.afterSeal = afterSeal;
         this.worker = store.worker("stave-seal", hints::rebuildNextMissing);
     }

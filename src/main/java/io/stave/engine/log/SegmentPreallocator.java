@@ -11,6 +11,7 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.SegmentAppender;
+import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -40,12 +41,12 @@ final class SegmentPreallocator {
 
     private boolean behind;
 
-    SegmentPreallocator(EngineContext store) {
-        this.directory = store.directory();
-        this.logger = new StoreLog(directory.path());
-        this.manifestEditor = store.manifestEditor();
-        this.errorHandler = store.errorHandler();
-        this.retire = store.retire();
+    SegmentPreallocator(Storage store) {
+        this.directory = store.directory;
+        this.logger = store.logger;
+        this.manifestEditor = store.manifestEditor;
+        this.errorHandler = store.errorHandler;
+        this.retire = mapping -> store.reclaimer.retire(mapping::release);
         this.worker = store.worker("stave-roll", () -> Worker.UNTIL_WOKEN);
     }
 

@@ -3,7 +3,6 @@ package io.stave.engine.merge;
 import io.stave.DiskRoom.Level;
 import io.stave.MergePlan;
 import io.stave.MergePolicy;
-import io.stave.Options;
 import io.stave.StoreClosedException;
 import io.stave.StoreFullException;
 import io.stave.engine.common.BackgroundErrorHandler;
@@ -15,7 +14,7 @@ import io.stave.engine.disk.DiskSpace.MergeRoom;
 import io.stave.engine.disk.MergeController;
 import io.stave.engine.disk.MergeController.Priority;
 import io.stave.engine.lock.Platform;
-import io.stave.engine.log.EngineContext;
+import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -57,7 +56,7 @@ public final class BackgroundMerge {
 
     private static final String UNREADABLE = "it could not be read recently";
 
-    private final EngineContext store;
+    private final Storage store;
     private final Merger merger;
     private final MergeInputs inputs;
     private final MergeController controller;
@@ -123,25 +122,21 @@ public final class BackgroundMerge {
      * @param sweeper run before planning; returns the delay in nanoseconds until its next run
      */
     public BackgroundMerge(
-            EngineContext store,
-            Options options,
-            Merger merger,
-            MergeInputs inputs,
-            MergeController controller,
-            LongSupplier sweeper) {
+            Storage store, Merger merger, MergeInputs inputs, MergeController controller, LongSupplier sweeper) {
+
         this.store = store;
         this.merger = merger;
         this.inputs = inputs;
         this.controller = controller;
-        this.policy = options.mergePolicy();
-        this.clock = store.settings().clock();
-        this.wallClock = options.clock();
+        this.policy = store.options.mergePolicy();
+        this.clock = store.settings.clock();
+        this.wallClock = store.options.clock();
         this.sweeper = sweeper;
-        this.errorHandler = store.errorHandler();
-        this.inline = store.settings().inline();
-        this.logger = new StoreLog(store.directory().path());
+        this.errorHandler = store.errorHandler;
+        this.inline = store.settings.inline();
+        this.logger = store.logger;
         this.worker = store.worker("stave-merge", this::work);
-        this.wakeAfter = store.sizing().now() / WAKES_PER_SEGMENT;
+        this.wakeAfter = store.sizing.now() / WAKES_PER_SEGMENT;
     }
 
     /** Wakes the worker if there is already something to merge. */
@@ -149,7 +144,7 @@ public final class BackgroundMerge {
         try {
             if (isDue()
                     || (mayPlan()
-                            && !inputs.forConversion(store.space().mergeRoom(), id -> null)
+                            && !inputs.forConversion(store.space.mergeRoom(), id -> null)
                                     .isEmpty())) {
                 wake();
             }
@@ -162,13 +157,13 @@ public final class BackgroundMerge {
     /** Whether there is garbage to reclaim. The keydir must be loaded. Thread-safe. */
     boolean isDue() throws IOException {
         return mayPlan()
-                && !inputs.forGarbage(policy, store.space().mergeRoom(), id -> null)
+                && !inputs.forGarbage(policy, store.space.mergeRoom(), id -> null)
                         .isEmpty();
     }
 
     /** A new store is spared the loading of the planner. */
     private boolean mayPlan() {
-        return policy.isAutomatic() && !store.segments().list().isEmpty();
+        return policy.isAutomatic() && !store.segments.list().isEmpty();
     }
 
     /** Sets the observer and schedules a pass. */
@@ -300,8 +295,8 @@ public final class BackgroundMerge {
         if (!policy.isAutomatic()) {
             return Worker.UNTIL_WOKEN;
         }
-        wakeAfter = store.sizing().now() / WAKES_PER_SEGMENT;
-        MergeRoom room = store.space().mergeRoom();
+        wakeAfter = store.sizing.now() / WAKES_PER_SEGMENT;
+        MergeRoom room = store.space.mergeRoom();
         long closedFor = untilWindowOpens();
         if (closedFor > 0 && room.pressure() == Level.AMPLE) {
             merging = false;
@@ -396,7 +391,7 @@ public final class BackgroundMerge {
 
     /** Whether merges may run: their window is open, or disk space is low. Thread-safe. */
     boolean isAllowed() throws IOException {
-        return untilWindowOpens() == 0 || store.space().mergeRoom().pressure() != Level.AMPLE;
+        return untilWindowOpens() == 0 || store.space.mergeRoom().pressure() != Level.AMPLE;
     }
 
     private long untilWindowOpens() {

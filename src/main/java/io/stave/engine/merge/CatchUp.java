@@ -10,10 +10,10 @@ import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.lock.Platform;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.log.Sealer;
 import io.stave.engine.segments.ObsoleteFiles;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -47,9 +47,8 @@ public final class CatchUp {
     /** A process counts as long-lived this long after its first merge pass. */
     private static final long LONG_LIVED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private final EngineContext store;
+    private final Storage store;
     private final StoreDirectory directory;
-    private final Runnable awaitKeydir;
     private final BackgroundMerge merges;
     private final Sealer sealer;
     private final ImageSaver image;
@@ -69,21 +68,15 @@ public final class CatchUp {
         static final int LENGTH = Long.BYTES + 1;
     }
 
-    public CatchUp(
-            EngineContext store,
-            Runnable awaitKeydir,
-            BackgroundMerge merges,
-            Sealer sealer,
-            ImageSaver image,
-            UnfinishedDrops drops) {
+    public CatchUp(Storage store, BackgroundMerge merges, Sealer sealer, ImageSaver image, UnfinishedDrops drops) {
+
         this.drops = drops;
         this.store = store;
-        this.directory = store.directory();
-        this.awaitKeydir = awaitKeydir;
+        this.directory = store.directory;
         this.merges = merges;
         this.sealer = sealer;
         this.image = image;
-        this.logger = new StoreLog(directory.path());
+        this.logger = store.logger;
     }
 
     /**
@@ -93,7 +86,7 @@ public final class CatchUp {
      */
     public void atOpen(boolean undecided) {
         try {
-            long sequence = store.manifestEditor().history().last();
+            long sequence = store.manifestEditor.history().last();
             Backlog found = read();
             if (found != null && isOverdue(found)) {
                 if (run()) {
@@ -118,7 +111,7 @@ public final class CatchUp {
         long newBytes = 0;
         int newSegments = 0;
         long lastOldId = 0;
-        for (Segment segment : store.segments().list()) {
+        for (Segment segment : store.segments.list()) {
             total += segment.length();
             if (segment.maxSequence() > backlog.sequence) {
                 newBytes += segment.length();
@@ -127,11 +120,11 @@ public final class CatchUp {
                 lastOldId = Math.max(lastOldId, segment.id());
             }
         }
-        long spareBytes = Math.max(total / BYTES_DIVISOR, store.sizing().now()) - newBytes;
-        int earlierProcesses = store.manifestEditor().history().epochsAfter(backlog.sequence) - 1;
+        long spareBytes = Math.max(total / BYTES_DIVISOR, store.sizing.now()) - newBytes;
+        int earlierProcesses = store.manifestEditor.history().epochsAfter(backlog.sequence) - 1;
         return (earlierProcesses >= MIN_PROCESSES
                         && (newSegments >= MAX_SEGMENTS || spareBytes <= 0 || blobsReach(spareBytes, lastOldId)))
-                || store.space().pressure() != Level.AMPLE
+                || store.space.pressure() != Level.AMPLE
                 || (backlog.awaitsWindow && merges.isAllowed());
     }
 
@@ -153,7 +146,7 @@ public final class CatchUp {
     /** Returns false if merges have to wait for their window. */
     private boolean run() throws IOException {
         logger.debug("catching up on background work that earlier processes did not finish", null);
-        awaitKeydir.run();
+        store.load.await();
         drops.release();
         merges.catchUp();
         if (drops.finish()) {
@@ -165,7 +158,7 @@ public final class CatchUp {
     }
 
     private boolean hasOtherWork() {
-        return image.isBehind() || !store.reads().drops().isEmpty();
+        return image.isBehind() || !store.reads.drops().isEmpty();
     }
 
     private long afterPass(boolean idle) {
@@ -197,7 +190,7 @@ public final class CatchUp {
     }
 
     private void write(Backlog backlog) throws IOException {
-        if (store.errorHandler().failed()) {
+        if (store.errorHandler.failed()) {
             return;
         }
         ByteBuffer bytes = ByteBuffer.allocate(Backlog.LENGTH).order(ByteOrder.LITTLE_ENDIAN);
@@ -209,7 +202,7 @@ public final class CatchUp {
     }
 
     private void delete() {
-        if (!store.errorHandler().failed()) { // a stopped store modifies no file (I8)
+        if (!store.errorHandler.failed()) { // a stopped store modifies no file (I8)
             new ObsoleteFiles(directory).delete(NAME);
         }
     }

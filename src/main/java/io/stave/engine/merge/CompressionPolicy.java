@@ -9,10 +9,10 @@ import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.io.NoSpaceException;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.merge.RoundEncoding.Growth;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -46,7 +46,7 @@ public final class CompressionPolicy {
     private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Options options;
-    private final EngineContext store;
+    private final Storage store;
     private final SegmentDictionaries dictionaries;
     private final LiveSegments segments;
     private final DictionaryChooser chooser = new DictionaryChooser();
@@ -54,11 +54,11 @@ public final class CompressionPolicy {
     /** Segments that a round could not combine with others, because each needs its own dictionary. */
     private final Set<Segment> standalone = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
-    public CompressionPolicy(Options options, EngineContext store) {
+    public CompressionPolicy(Options options, Storage store) {
         this.options = options;
         this.store = store;
-        this.segments = store.segments();
-        this.dictionaries = new SegmentDictionaries(store.directory(), segments);
+        this.segments = store.segments;
+        this.dictionaries = new SegmentDictionaries(store.directory, segments);
     }
 
     /**
@@ -149,7 +149,7 @@ public final class CompressionPolicy {
     private boolean lacksZstd(boolean compress) throws IOException {
         return ZstdLibrary.deferred()
                 && (compress || anyCompressed(segments.list()))
-                && (store.space().pressure() != Level.AMPLE || !ZstdLibrary.retry());
+                && (store.space.pressure() != Level.AMPLE || !ZstdLibrary.retry());
     }
 
     /**
@@ -180,7 +180,7 @@ public final class CompressionPolicy {
             long bytes = inputs.stream()
                     .mapToLong(input -> bytesToCopy(input, false))
                     .sum();
-            if (bytes > roomToConvert(false, store.space().mergeRoom())) {
+            if (bytes > roomToConvert(false, store.space.mergeRoom())) {
                 return verbatim(inputs);
             }
         }
@@ -206,7 +206,7 @@ public final class CompressionPolicy {
         Predicate<Dictionary> usable = remaining == null ? any -> true : dictionaries.clean(remaining)::contains;
         List<Dictionary> recent =
                 dictionaries.recent(MAX_CANDIDATES).stream().filter(usable).toList();
-        long outputLength = store.sizing().now();
+        long outputLength = store.sizing.now();
         for (List<Segment> batch : batches(inputs, outputLength)) {
             ensureOpen.run();
             Dictionary own = dictionaries.of(batch.get(0));

@@ -6,8 +6,8 @@ import io.stave.engine.format.segment.CompressedRecords;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.storage.Storage;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -78,7 +78,7 @@ final class DictionaryChooser {
      * @param candidates the dictionaries that it may get, in order of preference; at least one
      */
     void assign(
-            EngineContext store,
+            Storage store,
             List<Segment> batch,
             @Nullable Dictionary own,
             List<Dictionary> candidates,
@@ -134,10 +134,10 @@ final class DictionaryChooser {
         private final Map<Dictionary, Double> ratios = new HashMap<>();
         private final List<Dictionary> trained = new ArrayList<>();
 
-        Estimator(EngineContext store, ValueSampler.Sample sample, RoundEncoding round) {
-            this.directory = store.directory();
+        Estimator(Storage store, ValueSampler.Sample sample, RoundEncoding round) {
+            this.directory = store.directory;
             this.round = round;
-            this.outputLength = store.sizing().now();
+            this.outputLength = store.sizing.now();
             this.population = sample.population();
             // zstd validates on the last quarter of the samples, so kinds that occur only there would be left out.
             List<byte[]> values = new ArrayList<>(sample.values());

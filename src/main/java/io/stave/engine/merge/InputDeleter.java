@@ -1,17 +1,16 @@
 package io.stave.engine.merge;
 
 import io.stave.engine.common.NanoClock;
-import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
 import io.stave.engine.disk.DeletionTimes;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.lock.Platform;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.ObsoleteFiles;
 import io.stave.engine.segments.PinnedFiles;
 import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.util.List;
 import java.util.Queue;
@@ -34,7 +33,7 @@ public final class InputDeleter {
 
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final EngineContext store;
+    private final Storage store;
     private final Reclaimer reclaimer;
     private final PinnedFiles pinnedFiles;
     private final ObsoleteFiles obsoleteFiles;
@@ -51,19 +50,19 @@ public final class InputDeleter {
     /** Worker only. */
     private long pauseUntil;
 
-    public InputDeleter(EngineContext store, Reclaimer reclaimer, PinnedFiles pinnedFiles) {
+    public InputDeleter(Storage store) {
         this.store = store;
-        this.reclaimer = reclaimer;
-        this.pinnedFiles = pinnedFiles;
-        this.obsoleteFiles = new ObsoleteFiles(store.directory());
-        this.clock = store.settings().clock();
+        this.reclaimer = store.reclaimer;
+        this.pinnedFiles = store.pinnedFiles;
+        this.obsoleteFiles = new ObsoleteFiles(store.directory);
+        this.clock = store.settings.clock();
         this.pauseUntil = clock.nanos();
         this.worker = store.worker("stave-delete", this::deleteNext);
     }
 
     /** Takes over inputs that new reads no longer reach. If {@code urgent}, they and earlier ones get no pauses. */
     void retire(List<Segment> inputs, boolean urgent) {
-        boolean paced = !urgent && !store.space().tight() && !store.settings().inline();
+        boolean paced = !urgent && !store.space.tight() && !store.settings.inline();
         lastRound = paced ? inputs.size() : 0;
         if (!paced && !queue.isEmpty()) {
             worker.wake();
@@ -74,7 +73,7 @@ public final class InputDeleter {
     }
 
     private void unlink(Segment input, boolean paced) {
-        store.segments().remove(input);
+        store.segments.remove(input);
         input.mapping().release();
         pinnedFiles.deleteSegment(input, paced ? () -> enqueue(input) : () -> deleteCounted(input));
     }
@@ -88,10 +87,7 @@ public final class InputDeleter {
 
     private long deleteNext() {
         long started = clock.nanos();
-        if (started - pauseUntil < 0
-                && !queue.isEmpty()
-                && queue.size() <= lastRound
-                && !store.space().tight()) {
+        if (started - pauseUntil < 0 && !queue.isEmpty() && queue.size() <= lastRound && !store.space.tight()) {
             return pauseUntil - started;
         }
         Segment input = queue.poll();
@@ -111,7 +107,7 @@ public final class InputDeleter {
     }
 
     private void deleteCounted(Segment input) {
-        store.space().round().deleteInput(input, () -> delete(input));
+        store.space.round().deleteInput(input, () -> delete(input));
     }
 
     private void delete(Segment input) {
@@ -121,7 +117,7 @@ public final class InputDeleter {
         if (obsoleteFiles.delete(input.name())) {
             long between = clock.nanos();
             obsoleteFiles.delete(HintFile.name(input.id()));
-            DeletionTimes times = store.sizing().deletions();
+            DeletionTimes times = store.sizing.deletions();
             if (times.add(input.length(), between - started, hintBytes, clock.nanos() - between)) {
                 warn(times);
             }
@@ -129,7 +125,7 @@ public final class InputDeleter {
     }
 
     private long hintLength(Segment input) {
-        try (ReadableFile hint = store.directory().open(HintFile.name(input.id()))) {
+        try (ReadableFile hint = store.directory.open(HintFile.name(input.id()))) {
             return hint.length();
         } catch (IOException e) {
             return 0;
@@ -138,13 +134,12 @@ public final class InputDeleter {
 
     private void warn(DeletionTimes times) {
         if (!warned.getAndSet(true)) {
-            new StoreLog(store.directory().path())
-                    .warn(
-                            "deleting merged segments is slow, " + times.describe() + ", which may stall reads. "
-                                    + (store.sizing().isShortened() ? "New segments will be shorter. " : "")
-                                    + "If the file system is mounted with 'discard', mount it without, and run fstrim at a"
-                                    + " quiet time instead.",
-                            null);
+            store.logger.warn(
+                    "deleting merged segments is slow, " + times.describe() + ", which may stall reads. "
+                            + (store.sizing.isShortened() ? "New segments will be shorter. " : "")
+                            + "If the file system is mounted with 'discard', mount it without, and run fstrim at a"
+                            + " quiet time instead.",
+                    null);
         }
     }
 

@@ -44,7 +44,7 @@ final class InputReader implements Closeable {
         try {
             if (!input.equals(current)) {
                 close();
-                file = context.store().directory().open(input.name());
+                file = context.store().directory.open(input.name());
                 walk.open(file, input, offset, input.length());
                 current = input;
             }
@@ -73,7 +73,7 @@ final class InputReader implements Closeable {
     /** Reports damage in an input, and returns the exception that excludes it. */
     UnmergeableSegmentException damaged(Segment input, CorruptionException e) {
         context.store()
-                .events()
+                .events
                 .corruption(new CorruptionException(
                         input.name(),
                         e.offset(),

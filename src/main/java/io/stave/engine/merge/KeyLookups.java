@@ -7,8 +7,8 @@ import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.storage.Storage;
 import org.jspecify.annotations.Nullable;
 
 /** Looks up the keys of hint entries in the keydir, several at a time so that their cache misses overlap. */
@@ -31,9 +31,9 @@ final class KeyLookups {
     @SuppressWarnings("UnusedVariable")
     private long prefetched; // keeps the loads from being optimized away
 
-    KeyLookups(EngineContext store, Visitor visitor) {
-        this.hash = store.hash();
-        this.reads = store.reads();
+    KeyLookups(Storage store, Visitor visitor) {
+        this.hash = store.hash;
+        this.reads = store.reads;
         this.visitor = visitor;
     }
 

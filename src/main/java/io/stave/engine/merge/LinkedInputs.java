@@ -4,8 +4,8 @@ import io.stave.StoreFullException;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.DiskSpace.MergeRoom;
 import io.stave.engine.disk.HardLinks;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -30,20 +30,20 @@ final class LinkedInputs {
     /** Copies leave room for this many segments, which is one more than when space counts as low. */
     private static final int SPARE_SEGMENTS = 3;
 
-    private final EngineContext store;
+    private final Storage store;
     private final DiskSpace space;
     private final CompressionPolicy compression;
 
-    LinkedInputs(EngineContext store, CompressionPolicy compression) {
+    LinkedInputs(Storage store, CompressionPolicy compression) {
         this.store = store;
-        this.space = store.space();
+        this.space = store.space;
         this.compression = compression;
     }
 
     /** Returns the ids of the segments that a background round must not copy now. */
     Set<Long> deferred(MergeRoom room) {
         boolean compress = compression.compresses();
-        List<Segment> all = store.segments().list();
+        List<Segment> all = store.segments.list();
         long total = length(all);
         if (copyBytes(all, compress) <= backgroundBudget(room, total)) {
             return Set.of(); // there is room whatever is linked, so spare the system calls
@@ -51,7 +51,7 @@ final class LinkedInputs {
         List<Segment> linked = space.links().find();
         long budget = backgroundBudget(room, total - length(linked));
         // A round takes one input, or several that fill one output.
-        long round = Math.min(store.sizing().now(), copyBytes(linked, compress));
+        long round = Math.min(store.sizing.now(), copyBytes(linked, compress));
         return linked.stream()
                 .filter(segment -> {
                     long bytes = CompressionPolicy.bytesToCopy(segment, compress);
@@ -82,7 +82,7 @@ final class LinkedInputs {
     /** Returns the exception that ends a manual merge of which only these inputs are left. */
     StoreFullException refusal(List<Segment> unaffordable) throws IOException {
         return new StoreFullException(
-                "merging " + store.directory().path(),
+                "merging " + store.directory.path(),
                 copyBytes(unaffordable, compression.compresses()),
                 manualBudget(),
                 " Completed rounds are kept, and no data is lost."
@@ -94,7 +94,7 @@ final class LinkedInputs {
     }
 
     private long minSpare() {
-        return SPARE_SEGMENTS * store.sizing().now();
+        return SPARE_SEGMENTS * store.sizing.now();
     }
 
     private static long copyBytes(List<Segment> segments, boolean compress) {

@@ -2,7 +2,7 @@ package io.stave.engine.merge;
 
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.io.SyncInterval;
-import io.stave.engine.log.EngineContext;
+import io.stave.engine.storage.Storage;
 import io.stave.engine.write.KeydirUpdater;
 import java.util.function.BooleanSupplier;
 import java.util.function.DoubleConsumer;
@@ -19,7 +19,7 @@ import java.util.function.LongConsumer;
  * @param progress receives the share of the round's work that is done, from 0 to 1, and may sleep
  */
 record MergeContext(
-        EngineContext store,
+        Storage store,
         KeydirUpdater keydirUpdater,
         long now,
         long retainAfter,

@@ -8,13 +8,13 @@ import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.DiskSpace.MergeRoom;
 import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.disk.SegmentSizing;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.merge.MergePicker.Candidate;
 import io.stave.engine.merge.MergePicker.Tombstones;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.ChangeRetention;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -39,13 +39,13 @@ public final class MergeInputs {
     private final CompressionPolicy compression;
     private final LinkedInputs linked;
 
-    public MergeInputs(EngineContext store, InputDeleter deleter, CompressionPolicy compression) {
-        this.segments = store.segments();
-        this.reads = store.reads();
-        this.sizing = store.sizing();
-        this.space = store.space();
+    public MergeInputs(Storage store, InputDeleter deleter, CompressionPolicy compression) {
+        this.segments = store.segments;
+        this.reads = store.reads;
+        this.sizing = store.sizing;
+        this.space = store.space;
         this.deleter = deleter;
-        this.retention = store.manifestEditor().retention();
+        this.retention = store.manifestEditor.retention();
         this.compression = compression;
         this.linked = new LinkedInputs(store, compression);
     }

@@ -102,12 +102,12 @@ final class MergeJob {
         this.inputs = List.copyOf(inputs);
         this.progress = new MergeProgress(context);
         this.reader = new InputReader(context, progress);
-        this.outputLength = context.store().sizing().ofMerge(inputs);
+        this.outputLength = context.store().sizing.ofMerge(inputs);
         this.starts = new long[inputs.size()];
         Set<Segment> merged = Set.copyOf(inputs);
         List<Segment> others =
                 live.stream().filter(segment -> !merged.contains(segment)).toList();
-        this.rule = new TombstoneRule(context.store().hash(), others, work -> {
+        this.rule = new TombstoneRule(context.store().hash, others, work -> {
             unspentRuleWork -= work;
             progress.advance(work);
         });
@@ -239,7 +239,7 @@ final class MergeJob {
             return output;
         }
         finishOutput();
-        long id = context.store().manifestEditor().newOutputId();
+        long id = context.store().manifestEditor.newOutputId();
         created.add(id);
         if (origin && dictionary != null) {
             dictionary = dictionary.withOrigin(id);
@@ -268,7 +268,7 @@ final class MergeJob {
             KeyEntry entry = entries.entry(i);
             // The inputs hold one live record per key and never gain another, so a location in them is the original.
             if (entry.isPut() && current != null && handles.contains(current.segment)) {
-                Segment copy = Objects.requireNonNull(context.store().segments().get(entries.segment(i)));
+                Segment copy = Objects.requireNonNull(context.store().segments.get(entries.segment(i)));
                 context.keydirUpdater()
                         .move(
                                 entries.high(i),
@@ -359,8 +359,8 @@ final class MergeJob {
     void discard() throws IOException {
         close();
         for (long id : created) {
-            context.store().directory().delete(SegmentNames.segment(id));
-            context.store().directory().delete(HintFile.name(id));
+            context.store().directory.delete(SegmentNames.segment(id));
+            context.store().directory.delete(HintFile.name(id));
         }
     }
 }

@@ -8,9 +8,9 @@ import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.io.SyncInterval;
 import io.stave.engine.io.WritableFile;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.SegmentTally;
 import io.stave.engine.segments.SegmentWriter;
+import io.stave.engine.storage.Storage;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -51,7 +51,7 @@ final class MergeOutput implements Closeable {
             long maxLength,
             @Nullable Dictionary dictionary)
             throws IOException {
-        EngineContext store = context.store();
+        Storage store = context.store();
         this.context = context;
         this.progress = progress;
         this.batch = batch;
@@ -60,12 +60,12 @@ final class MergeOutput implements Closeable {
         context.interval().restart();
         this.hint = new OutputHint(store, progress, id, dictionary != null && dictionary.hasOrigin(id));
         this.segment = SegmentWriter.create(
-                store.directory(), store.manifestEditor().storeId(), id, maxLength, dictionary, this::write);
+                store.directory, store.manifestEditor.storeId(), id, maxLength, dictionary, this::write);
     }
 
     private void write(WritableFile file, ByteBuffer copies, long position) throws IOException {
         int bytes = copies.remaining();
-        try (Reservation reserved = context.store().space().reserveOutput(bytes)) {
+        try (Reservation reserved = context.store().space.reserveOutput(bytes)) {
             context.budget().spend(bytes);
             file.write(copies, position);
             reserved.written();

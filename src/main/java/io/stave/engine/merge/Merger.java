@@ -24,11 +24,11 @@ import io.stave.engine.io.SyncInterval;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.ActiveLog;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.log.Sealer;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.storage.Storage;
 import io.stave.engine.write.KeydirUpdater;
 import io.stave.engine.write.WriteQueue;
 import java.io.IOException;
@@ -61,12 +61,11 @@ public final class Merger {
     private static final String NO_SPACE_ADVICE =
             " Completed rounds are kept, and no data is lost. Free disk space or delete keys, then merge again.";
 
-    private final EngineContext store;
+    private final Storage store;
     private final StoreDirectory directory;
     private final ManifestEditor manifestEditor;
     private final LiveSegments segments;
     private final KeydirUpdater keydirUpdater;
-    private final Runnable awaitKeydir;
     private final WriteQueue writeQueue;
     private final ActiveLog log;
     private final Sealer sealer;
@@ -83,9 +82,8 @@ public final class Merger {
     private volatile boolean closed;
 
     public Merger(
-            EngineContext store,
+            Storage store,
             KeydirUpdater keydirUpdater,
-            Runnable awaitKeydir,
             WriteQueue writeQueue,
             ActiveLog log,
             Sealer sealer,
@@ -96,33 +94,32 @@ public final class Merger {
             UnfinishedDrops drops) {
         this.drops = drops;
         this.store = store;
-        this.directory = store.directory();
-        this.manifestEditor = store.manifestEditor();
-        this.segments = store.segments();
+        this.directory = store.directory;
+        this.manifestEditor = store.manifestEditor;
+        this.segments = store.segments;
         this.keydirUpdater = keydirUpdater;
-        this.awaitKeydir = awaitKeydir;
         this.writeQueue = writeQueue;
         this.log = log;
         this.sealer = sealer;
         this.deleter = deleter;
         this.inputs = inputs;
-        this.errorHandler = store.errorHandler();
+        this.errorHandler = store.errorHandler;
         this.sweeper = sweeper;
         this.controller = controller;
-        this.space = store.space();
-        this.logger = new StoreLog(directory.path());
+        this.space = store.space;
+        this.logger = store.logger;
     }
 
     /** How long the slowest recent deletion of an input took. */
     public long slowestDeletionNanos() {
-        return store.sizing().deletions().slowestNanos();
+        return store.sizing.deletions().slowestNanos();
     }
 
     /** Merges the chosen segments, or all if {@code chosen} is null. */
     public MergeReport merge(@Nullable Collection<Long> chosen) {
         return reported(false, merged -> {
                     long writtenBefore = drops.writtenBytes();
-                    boolean hadDrops = !store.reads().drops().isEmpty(); // they may end during the merge
+                    boolean hadDrops = !store.reads.drops().isEmpty(); // they may end during the merge
                     drops.release();
                     merge(chosen, merged);
                     if (chosen == null && (drops.finish() || hadDrops)) {
@@ -147,14 +144,14 @@ public final class Merger {
 
     private MergeCounters reported(boolean background, Rounds rounds) {
         MergeCounters merged = new MergeCounters();
-        Object jfrEvent = store.events().beginMerge();
+        Object jfrEvent = store.events.beginMerge();
         try {
             exclusively(rounds, merged);
         } catch (RuntimeException | Error e) {
-            store.events().merged(jfrEvent, background, merged.report(), e);
+            store.events.merged(jfrEvent, background, merged.report(), e);
             throw e;
         }
-        store.events().merged(jfrEvent, background, merged.report(), null);
+        store.events.merged(jfrEvent, background, merged.report(), null);
         return merged;
     }
 
@@ -162,11 +159,11 @@ public final class Merger {
         merging.lock();
         try {
             ensureOpen();
-            awaitKeydir.run(); // a merge drops every record that the keydir does not know
+            store.load.await(); // a merge drops every record that the keydir does not know
             merged.begin();
             rounds.run(merged);
             if (!merged.inputs.isEmpty()) {
-                store.counters().merges.incrementAndGet();
+                store.counters.merges.incrementAndGet();
             }
         } catch (NoSpaceException e) {
             throw new StoreFullException(doing(), NO_SPACE_ADVICE, e);
@@ -226,16 +223,16 @@ public final class Merger {
 
     /** Returns what {@link #merge} would do now, with the drops that it would finish. */
     public MergePlan forecast(@Nullable Collection<Long> chosen) {
-        if (store.reads().drops().isEmpty()) {
+        if (store.reads.drops().isEmpty()) {
             return plan(chosen);
         }
-        awaitKeydir.run();
+        store.load.await();
         sweeper.sweepAll();
         return drops.plan(forecast -> inputs.planManual(chosen, forecast));
     }
 
     private MergePlan plan(@Nullable Collection<Long> chosen) {
-        awaitKeydir.run();
+        store.load.await();
         sweeper.sweepAll();
         return inputs.planManual(chosen);
     }
@@ -306,7 +303,7 @@ public final class Merger {
     /** Merges these inputs, in a round for each side of the unfinished drops (I18). */
     private void run(List<Segment> planned, @Nullable List<Segment> remaining, MergeCounters merged, Priority priority)
             throws IOException {
-        for (List<Segment> side : store.reads().drops().separate(planned)) {
+        for (List<Segment> side : store.reads.drops().separate(planned)) {
             space.round().end();
             runSide(side, remaining, merged, priority);
         }
@@ -392,7 +389,7 @@ public final class Merger {
         MergeContext context = new MergeContext(
                 store,
                 keydirUpdater,
-                store.clock().forDropping(),
+                store.clock.forDropping(),
                 inputs.retainAfter(),
                 encoding,
                 new OutputBudget(space, selected, encoding.growth()),
@@ -466,7 +463,7 @@ public final class Merger {
             markEvaluated(copies);
         }
         round.addTo(merged);
-        Counters counters = store.counters();
+        Counters counters = store.counters;
         inputs.forEach(input -> counters.mergeBytesRead.addAndGet(input.length()));
         copies.forEach(copy -> counters.mergeBytesWritten.addAndGet(copy.length()));
     }

@@ -9,7 +9,7 @@ import io.stave.engine.format.hint.HintWriter;
 import io.stave.engine.format.hint.RunWriter;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.ForceFailedException;
-import io.stave.engine.log.EngineContext;
+import io.stave.engine.storage.Storage;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OutputHint implements Closeable {
 
-    private final EngineContext store;
+    private final Storage store;
     private final MergeProgress progress;
     private final long id;
     private final boolean origin;
@@ -46,7 +46,7 @@ final class OutputHint implements Closeable {
     private boolean failed;
 
     /** {@code origin} is whether the output may get dead puts, as the samples of its dictionary. */
-    OutputHint(EngineContext store, MergeProgress progress, long id, boolean origin) {
+    OutputHint(Storage store, MergeProgress progress, long id, boolean origin) {
         this.store = store;
         this.progress = progress;
         this.id = id;
@@ -73,10 +73,10 @@ final class OutputHint implements Closeable {
      */
     void writeRun(HintBatch batch, double growth, long bytesToCopy) throws IOException {
         attempt(() -> {
-            reserved.add(store.space().reserveOutputHint(id, runBytes, bytesToCopy));
+            reserved.add(store.space.reserveOutputHint(id, runBytes, bytesToCopy));
             if (writer == null) {
                 expectedEntries = (long) (entries * growth);
-                writer = store.hints().newRunWriter(store.manifestEditor().storeId(), id, expectedEntries);
+                writer = store.hints.newRunWriter(store.manifestEditor.storeId(), id, expectedEntries);
             }
             needsScan |= entries > expectedEntries + expectedEntries / 2;
             for (int i = run.nextSetBit(0); i >= 0 && !needsScan; i = run.nextSetBit(i + 1)) {
@@ -101,14 +101,14 @@ final class OutputHint implements Closeable {
                 scan(output);
             }
             reserved.forEach(Reservation::written);
-            store.errorHandler().recoverable().succeeded(Work.HINTS);
+            store.errorHandler.recoverable().succeeded(Work.HINTS);
         });
     }
 
     private void scan(ListedSegment output) throws IOException {
         int length = (int) (output.length() / entries);
         progress.plan(2 * entries * MergeProgress.copying(length)); // it takes two passes
-        store.hints().build(output, entries, () -> {
+        store.hints.build(output, entries, () -> {
             progress.advance(MergeProgress.copying(length));
             return false;
         });
@@ -124,7 +124,7 @@ final class OutputHint implements Closeable {
         } catch (IOException e) {
             failed = true;
             reserved.forEach(Reservation::close);
-            store.errorHandler().recoverable().failed(Work.HINTS, e);
+            store.errorHandler.recoverable().failed(Work.HINTS, e);
             try {
                 close();
             } catch (IOException leftover) {

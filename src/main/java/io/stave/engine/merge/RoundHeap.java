@@ -5,8 +5,8 @@ import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.lock.Platform;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -47,7 +47,7 @@ final class RoundHeap implements AutoCloseable {
      *
      * @param urgent whether a caller or a writer is waiting for the round. It throws if the round is cancelled
      */
-    static RoundHeap acquire(EngineContext store, List<Segment> inputs, boolean compress, BooleanSupplier urgent) {
+    static RoundHeap acquire(Storage store, List<Segment> inputs, boolean compress, BooleanSupplier urgent) {
         long entries = 0;
         for (int i = 0; i < inputs.size() && entries < MergeJob.MAX_BATCH_BYTES; i++) {
             entries += maxEntryBytes(store, inputs.get(i));
@@ -57,12 +57,12 @@ final class RoundHeap implements AutoCloseable {
     }
 
     /** An entry is about as long as its record without the value. */
-    private static long maxEntryBytes(EngineContext store, Segment input) {
+    private static long maxEntryBytes(Storage store, Segment input) {
         long records = MergeSpace.maxBytesToCopy(input);
         if (records < BUFFER_BYTES) {
             return records; // not worth a system call
         }
-        try (ReadableFile hint = store.directory().open(HintFile.name(input.id()))) {
+        try (ReadableFile hint = store.directory.open(HintFile.name(input.id()))) {
             return Math.min(records, hint.length());
         } catch (IOException e) {
             return records;

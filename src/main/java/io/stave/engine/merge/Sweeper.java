@@ -5,7 +5,6 @@ import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.StoreFullException;
 import io.stave.engine.common.KeyBytes;
-import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.hint.HintBatch;
 import io.stave.engine.format.hint.HintVisitor;
 import io.stave.engine.format.segment.KeyEntry;
@@ -14,8 +13,8 @@ import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.storage.Storage;
 import io.stave.engine.write.KeydirUpdater;
 import io.stave.engine.write.WriteQueue;
 import io.stave.engine.write.WriteRequest;
@@ -58,7 +57,7 @@ public final class Sweeper {
     /** The tombstones of this many blobs share one fsync. */
     private static final int MAX_TOMBSTONES = 256;
 
-    private final EngineContext store;
+    private final Storage store;
     private final KeydirUpdater keydirUpdater;
     private final WriteQueue queue;
     private final LongSupplier nanos;
@@ -73,7 +72,7 @@ public final class Sweeper {
     @GuardedBy("sweeping")
     private long unsealedPause;
 
-    public Sweeper(EngineContext store, KeydirUpdater keydirUpdater, WriteQueue queue, LongSupplier nanos) {
+    public Sweeper(Storage store, KeydirUpdater keydirUpdater, WriteQueue queue, LongSupplier nanos) {
         this.queue = queue;
         this.store = store;
         this.keydirUpdater = keydirUpdater;
@@ -88,9 +87,9 @@ public final class Sweeper {
     public long sweep() {
         sweeping.lock();
         try {
-            long now = store.clock().forDropping();
+            long now = store.clock.forDropping();
             List<Segment> unsealed = new ArrayList<>();
-            for (Segment segment : store.segments().list()) {
+            for (Segment segment : store.segments.list()) {
                 if (segment.state() != Segment.State.SEALED) {
                     unsealed.add(segment);
                 } else if (segment.sweepDue() <= now) {
@@ -123,8 +122,8 @@ public final class Sweeper {
     void sweepAll() {
         sweeping.lock();
         try {
-            long now = store.clock().forDropping();
-            for (Segment segment : store.segments().list()) {
+            long now = store.clock.forDropping();
+            for (Segment segment : store.segments.list()) {
                 if (segment.earliestExpiry() <= now) {
                     sweep(segment, now);
                 }
@@ -147,7 +146,7 @@ public final class Sweeper {
         long next = Segment.NO_EXPIRY;
         long left = unsealedPause - (nanos.getAsLong() - unsealedSwept);
         long unsealedNext = left <= 0 ? now : now + 1 + TimeUnit.NANOSECONDS.toMillis(left);
-        for (Segment segment : store.segments().list()) {
+        for (Segment segment : store.segments.list()) {
             if (segment.state() == Segment.State.SEALED) {
                 next = Math.min(next, segment.sweepDue());
             } else if (segment.earliestExpiry() != Segment.NO_EXPIRY) {
@@ -184,7 +183,7 @@ public final class Sweeper {
         } catch (IOException | StaveException e) {
             // Harmless: reads detect expired values without a sweep, so they only waste space. A merge may also have
             // just deleted the segment.
-            new StoreLog(store.directory().path()).debug(segment.name() + " could not be swept", e);
+            store.logger.debug(segment.name() + " could not be swept", e);
             segment.sweepNotBefore(now + RETRY_MILLIS);
         } finally {
             segment.registerExpiry(earliest);
@@ -256,7 +255,7 @@ public final class Sweeper {
                 return;
             }
             WriteRequest request =
-                    WriteRequest.purge(blobs.stream().map(ExpiredBlob::key).toList(), store.reads());
+                    WriteRequest.purge(blobs.stream().map(ExpiredBlob::key).toList(), store.reads);
             try {
                 long unused = queue.write(request);
                 incomplete |= !request.applied();

@@ -1,7 +1,6 @@
 package io.stave.engine.merge;
 
 import io.stave.CorruptionException;
-import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.compression.ValueCompressor;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
@@ -13,8 +12,8 @@ import io.stave.engine.io.ReadableFile;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -41,7 +40,7 @@ final class ValueSampler {
     /** Longer values gain little from a dictionary. */
     private static final int MAX_VALUE_LENGTH = 32 << 10;
 
-    private final EngineContext store;
+    private final Storage store;
     private final long now;
     private final SegmentWalk walk = new SegmentWalk();
     private final SplittableRandom random = new SplittableRandom(0);
@@ -79,13 +78,13 @@ final class ValueSampler {
         }
     }
 
-    private ValueSampler(EngineContext store) {
+    private ValueSampler(Storage store) {
         this.store = store;
-        this.now = store.clock().forDropping();
+        this.now = store.clock.forDropping();
     }
 
     /** Skips what is damaged or unreadable, which the merge itself finds and reports. */
-    static Sample sample(EngineContext store, List<Segment> segments) {
+    static Sample sample(Storage store, List<Segment> segments) {
         ValueSampler sampler = new ValueSampler(store);
         double total = segments.stream().mapToLong(Segment::length).sum();
         double live = segments.stream().mapToLong(Segment::liveBytes).sum();
@@ -94,12 +93,12 @@ final class ValueSampler {
         for (Segment segment : segments) {
             int ranges = coverage == 1 ? 1 : (int) Math.ceil(RANGES * (segment.length() / total));
             long stride = segment.length() / ranges;
-            try (ReadableFile file = store.directory().open(segment.name())) {
+            try (ReadableFile file = store.directory.open(segment.name())) {
                 for (int i = 0; i < ranges && segment.liveBytes() > 0; i++) {
                     sampler.sample(file, segment, i * stride, (long) ((i + coverage) * stride), probability);
                 }
             } catch (IOException e) {
-                new StoreLog(store.directory().path()).debug("could not sample " + segment.name(), e);
+                store.logger.debug("could not sample " + segment.name(), e);
             }
         }
         return new Sample(
@@ -145,9 +144,9 @@ final class ValueSampler {
 
     private boolean isLive(Segment segment, RecordCursor record) {
         key.at(record.buffer(), record.keyPosition(), record.keyLength());
-        store.hash().hash(record.buffer(), record.keyPosition(), record.keyLength(), fingerprint);
+        store.hash.hash(record.buffer(), record.keyPosition(), record.keyLength(), fingerprint);
         return (!record.hasExpiry() || record.expiry() > now)
-                && store.reads().findPublished(fingerprint.high, fingerprint.low, key, location)
+                && store.reads.findPublished(fingerprint.high, fingerprint.low, key, location)
                 && location.segment == segment.handle()
                 && location.offset == record.offset();
     }

@@ -8,7 +8,6 @@ import io.stave.engine.format.summary.Summary;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.keydir.TableMemory;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.query.range.BulkFill;
 import io.stave.engine.query.range.LiveKeys;
@@ -20,12 +19,9 @@ import io.stave.engine.query.size.KeydirOrigin;
 import io.stave.engine.query.size.SpaceSizes;
 import io.stave.engine.query.snapshot.SnapshotHandle;
 import io.stave.engine.query.snapshot.Snapshots;
-import io.stave.engine.read.ReadContext;
 import io.stave.engine.read.ReadPath;
-import io.stave.engine.recovery.KeydirLoad;
-import io.stave.engine.segments.PinnedFiles;
-import io.stave.engine.segments.Reclaimer;
-import io.stave.engine.write.Publication;
+import io.stave.engine.storage.Publication;
+import io.stave.engine.storage.Storage;
 import io.stave.engine.write.PublicationListener;
 import io.stave.internal.Bounds;
 import java.util.List;
@@ -44,28 +40,20 @@ public final class Queries implements PublicationListener {
     private final LiveKeys keys;
     private final SavedRanges savedRanges;
 
-    /** {@code snapshotBytes} is the memory limit per snapshot. */
-    public Queries(
-            EngineContext store,
-            ReadContext reading,
-            Publication publication,
-            PinnedFiles files,
-            KeydirLoad load,
-            Reclaimer reclaimer,
-            long snapshotBytes) {
-        TableMemory memory = new KeydirMemory(store.directory(), reclaimer::retire);
-        this.reads = store.reads();
-        this.snapshots = new Snapshots(store, reading, publication, files, memory, snapshotBytes);
-        this.index = new RangeIndex(
-                publication.lock(), publication::published, store.settings().index());
-        this.origin = new KeydirOrigin(load);
-        this.sizes = new SpaceSizes(publication.lock(), store.reads(), store.clock(), memory, origin);
-        this.views = new SortedViews(store.reads()::segments, store.directory(), store.settings());
-        this.bulkFill = new BulkFill(index, store.settings());
-        Timeline timeline = new Timeline(publication::published, store.clock()::now);
-        this.keys = new LiveKeys(
-                store.reads(), store.events(), timeline, store.settings().index(), views, bulkFill, this::size);
-        this.savedRanges = new SavedRanges(keys, store.segments());
+    public Queries(Storage store) {
+        Publication publication = store.publication;
+        TableMemory memory = new KeydirMemory(store.directory, store.reclaimer::retire);
+        this.reads = store.reads;
+        this.snapshots = new Snapshots(store, memory);
+        this.index = new RangeIndex(publication.lock(), publication::published, store.settings.index());
+        this.origin = new KeydirOrigin(store.load);
+        this.sizes = new SpaceSizes(publication.lock(), store.reads, store.clock, memory, origin);
+        this.views = new SortedViews(store.reads::segments, store.directory, store.settings);
+        this.bulkFill = new BulkFill(index, store.settings);
+        Timeline timeline = new Timeline(publication::published, store.clock::now);
+        this.keys =
+                new LiveKeys(store.reads, store.events, timeline, store.settings.index(), views, bulkFill, this::size);
+        this.savedRanges = new SavedRanges(keys, store.segments);
     }
 
     public Snapshot snapshot() {

@@ -11,10 +11,10 @@ import io.stave.engine.lock.Platform;
 import io.stave.engine.merge.Merger;
 import io.stave.engine.query.Queries;
 import io.stave.engine.segments.Drops;
-import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.PinnedFiles;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.storage.Storage;
 import io.stave.engine.write.WriteQueue;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -44,23 +44,15 @@ public final class StatsReport {
     }
 
     /** Returns the statistics of a writable store. */
-    public Stats of(
-            KeyDirectory keydir,
-            LiveSegments segments,
-            LiveBlobs blobs,
-            PinnedFiles pinned,
-            WriteQueue writeQueue,
-            Merger merger,
-            Queries queries,
-            MergeController controller,
-            Drops drops) {
+    public Stats of(Storage store, WriteQueue writeQueue, Merger merger, Queries queries, MergeController controller) {
+        PinnedFiles pinned = store.pinnedFiles;
         return of(
-                keydir,
-                segments,
+                store.reading.keydir(),
+                store.segments,
                 pinned.segmentBytes(segment -> true)
                         + merger.undeletedBytes()
                         + queries.snapshots().delayedBytes(),
-                blobs.stats(pinned.blobBytes() + queries.snapshots().delayedBlobBytes()),
+                store.liveBlobs.stats(pinned.blobBytes() + queries.snapshots().delayedBlobBytes()),
                 writeQueue.lastSequence(),
                 writeQueue.asyncBytes(),
                 new Stats.Commits(
@@ -78,7 +70,7 @@ public final class StatsReport {
                 queries.sizeStats(),
                 queries.snapshots().transactionStats(counters.transactions),
                 new Stats.BackPressure(controller.lastWaitNanos(), controller.totalWaitNanos()),
-                drops);
+                store.reads.drops());
     }
 
     /** Returns the statistics of a read-only store. */

@@ -14,16 +14,16 @@ import io.stave.engine.keydir.Location;
 import io.stave.engine.lock.Leadership;
 import io.stave.engine.lock.Platform;
 import io.stave.engine.log.ActiveLog;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.log.PeriodicSync;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.storage.Storage;
 import io.stave.internal.NoInline;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +44,7 @@ public final class GroupCommit {
     private final ChangeSignal changeSignal;
     private final PeriodicSync periodicSync;
     private final MergeController controller;
-    private final BooleanSupplier keydirLoaded;
+    private final KeydirLoad load;
     private final LongConsumer garbage;
     private final LiveBlobs blobs;
     private final Consumer<BlobReference> blobRemoval;
@@ -64,29 +64,27 @@ public final class GroupCommit {
      * @param blobRemoval deletes an unreferenced blob
      */
     public GroupCommit(
-            EngineContext store,
+            Storage store,
             ActiveLog log,
             KeydirUpdater keydirUpdater,
             PeriodicSync periodicSync,
             MergeController controller,
-            LiveBlobs blobs,
             ChangeSignal changeSignal,
-            BooleanSupplier keydirLoaded,
             LongConsumer garbage,
             Consumer<BlobReference> blobRemoval) {
         this.log = log;
-        this.leadership = store.leadership();
-        this.manifestEditor = store.manifestEditor();
+        this.leadership = store.leadership;
+        this.manifestEditor = store.manifestEditor;
         this.keydirUpdater = keydirUpdater;
-        this.reads = store.reads();
-        this.errorHandler = store.errorHandler();
-        this.counters = store.counters();
+        this.reads = store.reads;
+        this.errorHandler = store.errorHandler;
+        this.counters = store.counters;
         this.changeSignal = changeSignal;
         this.periodicSync = periodicSync;
         this.controller = controller;
-        this.keydirLoaded = keydirLoaded;
+        this.load = store.load;
         this.garbage = garbage;
-        this.blobs = blobs;
+        this.blobs = store.liveBlobs;
         this.blobRemoval = blobRemoval;
     }
 
@@ -152,7 +150,7 @@ public final class GroupCommit {
                 log.force();
                 group.forceNanos = Platform.nanoTime() - start;
             }
-            boolean loading = !keydirLoaded.getAsBoolean();
+            boolean loading = !load.isComplete();
             if (loading) {
                 loadSlots(records);
             }

@@ -11,6 +11,7 @@ import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.storage.Publication;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;

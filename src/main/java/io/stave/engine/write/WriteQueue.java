@@ -16,8 +16,8 @@ import io.stave.engine.lock.Mutex;
 import io.stave.engine.lock.Platform;
 import io.stave.engine.lock.StackGuard;
 import io.stave.engine.log.ActiveLog;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.log.GroupRecords;
+import io.stave.engine.storage.Storage;
 import io.stave.internal.NoInline;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -95,13 +95,12 @@ public final class WriteQueue {
      * @param groupLimit the maximum size in bytes of a group with more than one request
      * @param asyncLimit the maximum bytes of asynchronous writes in flight
      */
-    public WriteQueue(
-            EngineContext store, GroupCommit groupCommit, int groupLimit, long asyncLimit, long nextSequence) {
+    public WriteQueue(Storage store, GroupCommit groupCommit, int groupLimit, long asyncLimit, long nextSequence) {
         this.groupCommit = groupCommit;
-        this.conditions = new Conditions(store.reads(), store.clock(), lock);
-        this.space = store.space();
-        this.leadership = store.leadership();
-        this.errorHandler = store.errorHandler();
+        this.conditions = new Conditions(store.reads, store.clock, lock);
+        this.space = store.space;
+        this.leadership = store.leadership;
+        this.errorHandler = store.errorHandler;
         this.committer = store.worker("stave-commit", () -> Worker.UNTIL_WOKEN);
         this.completer = store.worker("stave-complete", () -> Worker.UNTIL_WOKEN);
         this.groups = new GroupQueue(groupLimit);

@@ -19,7 +19,7 @@ public final class Ceilings {
     /** Advances the next version to just below the MANIFEST's current ceiling. */
     public static void skipVersions(Stave store) {
         StoreComponents components = (StoreComponents) get(store, "components");
-        ManifestEditor manifestEditor = (ManifestEditor) get(components.storage, "manifestEditor");
+        ManifestEditor manifestEditor = components.storage.manifestEditor;
         set(components.writes.queue, "nextSequence", manifestEditor.sequenceCeiling() - HEADROOM + 1);
     }
 

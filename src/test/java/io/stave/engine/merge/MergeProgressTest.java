@@ -10,8 +10,8 @@ import io.stave.engine.StoreComponents;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.SyncInterval;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.storage.Storage;
 import io.stave.engine.write.KeydirUpdater;
 import java.io.IOException;
 import java.lang.reflect.Field;
@@ -45,8 +45,8 @@ class MergeProgressTest extends MergeStores {
                 store.apply(batch);
             }
             Object merger = ((StoreComponents) field(store, "components")).maintenance.merger;
-            EngineContext parts = (EngineContext) field(merger, "store");
-            List<Segment> live = parts.segments().list();
+            Storage parts = (Storage) field(merger, "store");
+            List<Segment> live = parts.segments.list();
             List<Segment> inputs = live.subList(0, live.size() - 1);
             RoundEncoding encoding = new RoundEncoding(RoundEncoding.Growth.IMPOSSIBLE);
             encoding.add(inputs, null, null);
@@ -57,7 +57,7 @@ class MergeProgressTest extends MergeStores {
                     0,
                     Long.MAX_VALUE,
                     encoding,
-                    new OutputBudget(parts.space(), inputs, encoding.growth()),
+                    new OutputBudget(parts.space, inputs, encoding.growth()),
                     new SyncInterval(),
                     () -> false,
                     () -> false,

@@ -18,6 +18,7 @@ import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.TestSegments;
+import io.stave.engine.storage.Publication;
 import io.stave.engine.support.LogFile;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

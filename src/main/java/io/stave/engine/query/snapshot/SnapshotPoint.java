@@ -6,7 +6,7 @@ import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.Overlay;
 import io.stave.engine.segments.Segment;
-import io.stave.engine.write.Publication.LogEnd;
+import io.stave.engine.storage.Publication.LogEnd;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

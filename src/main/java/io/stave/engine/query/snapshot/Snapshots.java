@@ -16,7 +16,6 @@ import io.stave.engine.keydir.TableMemory;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.lock.Platform;
 import io.stave.engine.lock.StackGuard;
-import io.stave.engine.log.EngineContext;
 import io.stave.engine.query.range.LiveKeys;
 import io.stave.engine.read.BlobFiles;
 import io.stave.engine.read.ReadContext;
@@ -25,8 +24,9 @@ import io.stave.engine.read.SegmentFile;
 import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.PinnedFiles;
 import io.stave.engine.segments.Segment;
-import io.stave.engine.write.Publication;
-import io.stave.engine.write.Publication.LogEnd;
+import io.stave.engine.storage.Publication;
+import io.stave.engine.storage.Publication.LogEnd;
+import io.stave.engine.storage.Storage;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -81,19 +81,14 @@ public final class Snapshots {
     private volatile long lastDrop;
 
     /** {@code limit} is the memory limit per snapshot, in bytes. */
-    public Snapshots(
-            EngineContext engine,
-            ReadContext store,
-            Publication publication,
-            PinnedFiles files,
-            TableMemory memory,
-            long limit) {
-        this.store = store;
-        this.reads = engine.reads();
-        this.publication = publication;
+    public Snapshots(Storage engine, TableMemory memory) {
+        long limit = engine.options.snapshotBytes();
+        this.store = engine.reading;
+        this.reads = engine.reads;
+        this.publication = engine.publication;
         this.lock = publication.lock();
-        this.files = files;
-        this.logger = new StoreLog(store.directory().path());
+        this.files = engine.pinnedFiles;
+        this.logger = engine.logger;
         this.undo = new UndoLog(lock, memory, limit);
         this.spareBytes = limit / 8;
         this.laterDrops = new LaterDrops(limit);

@@ -1,4 +1,4 @@
-package io.stave.engine;
+package io.stave.engine.storage;
 
 import io.stave.Keydir;
 import io.stave.KeydirUnavailableException;
@@ -14,7 +14,7 @@ import java.util.function.Consumer;
  * Creates the keydir implementation that the options select, and owns its off-heap memory. A hash table that a resize
  * has replaced is freed once no reader can still be using it, and all others by {@link #close}.
  */
-final class KeydirHandle {
+public final class KeydirHandle {
 
     private final KeydirFactory<?> factory;
     private final Runnable close;
@@ -45,7 +45,7 @@ final class KeydirHandle {
      *
      * @throws KeydirUnavailableException if it does not
      */
-    static void check(Keydir kind) {
+    public static void check(Keydir kind) {
         if (kind == Keydir.CHRONICLE) {
             ChronicleRequirements.check();
         }

@@ -1,4 +1,4 @@
-package io.stave.engine;
+package io.stave.engine.stats;
 
 import io.stave.DiskRoom;
 import io.stave.StoreHealth;
@@ -9,6 +9,7 @@ import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,28 +21,28 @@ import org.jspecify.annotations.Nullable;
  * Builds the result of {@code Stave.health()}. Takes no locks and has no side effects. Queries the file system once,
  * and for hard links if space is low.
  */
-final class HealthReport {
+public final class HealthReport {
 
     private final Path store;
     private final BackgroundErrorHandler errorHandler;
     private final DiskSpace space;
     private final LiveSegments segments;
 
-    HealthReport(Path store, BackgroundErrorHandler errorHandler, DiskSpace space, LiveSegments segments) {
-        this.store = store;
-        this.errorHandler = errorHandler;
-        this.space = space;
-        this.segments = segments;
+    public HealthReport(Storage storage) {
+        this.store = storage.directory.path();
+        this.errorHandler = storage.errorHandler;
+        this.space = storage.space;
+        this.segments = storage.segments;
     }
 
-    StoreHealth ofClosed() {
+    public StoreHealth ofClosed() {
         List<String> problems = new ArrayList<>();
         problems.add("The store " + store + " is closed. Open it again.");
         reportFailure(problems);
         return new StoreHealth(false, false, false, lastForceSucceeded(), null, problems);
     }
 
-    StoreHealth ofOpen() {
+    public StoreHealth ofOpen() {
         List<String> problems = new ArrayList<>();
         reportFailure(problems);
         DiskRoom room = room(problems);

@@ -1,4 +1,4 @@
-package io.stave.engine.write;
+package io.stave.engine.storage;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.lock.LockRank;
@@ -56,7 +56,7 @@ public final class Publication {
 
     /** Called before a group becomes visible. It is the last in {@code segment}. */
     @SuppressWarnings("GuardedBy") // as above
-    void begin(long lastSequence, Segment segment) {
+    public void begin(long lastSequence, Segment segment) {
         assert lock.isHeldByCurrentThread();
         endSequence = lastSequence;
         endSegmentId = segment.id();
@@ -64,7 +64,7 @@ public final class Publication {
     }
 
     /** Called once the whole group is visible. */
-    void complete(long lastSequence) {
+    public void complete(long lastSequence) {
         assert lock.isHeldByCurrentThread();
         published = lastSequence;
     }

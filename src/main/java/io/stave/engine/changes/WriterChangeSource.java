@@ -1,7 +1,8 @@
-package io.stave.engine;
+package io.stave.engine.changes;
 
 import io.stave.StaveException;
-import io.stave.engine.changes.ChangeSource;
+import io.stave.engine.changes.ChangeSource.DurableState;
+import io.stave.engine.changes.ChangeSource.Part;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.ChangeSignal;
 import io.stave.engine.common.StoreLog;
@@ -20,7 +21,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Supplies the change feed of a store that this process has open for writing. */
-final class WriterChangeSource implements ChangeSource {
+public final class WriterChangeSource implements ChangeSource {
 
     private final ReadPath reads;
     private final LongSupplier published;
@@ -36,7 +37,7 @@ final class WriterChangeSource implements ChangeSource {
     /**
      * {@code published} supplies the highest sequence that is visible to readers, {@code assigned} the highest of all.
      */
-    WriterChangeSource(
+    public WriterChangeSource(
             ReadPath reads,
             LongSupplier published,
             LongSupplier assigned,

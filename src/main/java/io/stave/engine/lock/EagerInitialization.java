@@ -1,6 +1,5 @@
-package io.stave.engine;
+package io.stave.engine.lock;
 
-import io.stave.engine.lock.StackGuard;
 import java.util.List;
 
 /**
@@ -10,7 +9,7 @@ import java.util.List;
  * used after {@link StackGuard#ensureRoom}, which leaves enough room for that. These are not, so they must not be left
  * to a call. {@code FirstCallsTest} names any that is missing. Each one delays the first open.
  */
-final class EagerInitialization {
+public final class EagerInitialization {
 
     /** By name, because not all are public. */
     private static final List<String> CLASSES = List.of(
@@ -43,7 +42,7 @@ final class EagerInitialization {
 
     private EagerInitialization() {}
 
-    static void run() {
+    public static void run() {
         if (done) {
             return;
         }

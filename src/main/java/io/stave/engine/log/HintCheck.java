@@ -1,12 +1,11 @@
-package io.stave.engine;
+package io.stave.engine.log;
 
 import io.stave.engine.common.Worker;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.keydir.KeyHash;
-import io.stave.engine.log.EngineContext;
-import io.stave.engine.log.Sealer;
 import io.stave.engine.segments.SegmentHint;
+import io.stave.engine.storage.Storage;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -16,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  * Verifies the hint files that an open did not read because the keydir image covers them, and has bad ones rebuilt.
  * Until then, scans and merges that meet a bad one read its segment instead. Thread-safe.
  */
-final class HintCheck implements AutoCloseable {
+public final class HintCheck implements AutoCloseable {
 
     /** Leaves the disk and the processors to an application that has just started. */
     private static final long DELAY_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -24,25 +23,25 @@ final class HintCheck implements AutoCloseable {
     /** The pause after a hint, as a multiple of the time that it took. */
     private static final int PAUSE_FACTOR = 4;
 
-    private final EngineContext store;
+    private final Storage store;
     private final KeyHash hash;
     private final Sealer sealer;
-    final Worker worker;
+    public final Worker worker;
     private final Queue<ListedSegment> unverified = new ConcurrentLinkedQueue<>();
     private final long due;
 
-    HintCheck(EngineContext store, KeyHash hash, Sealer sealer) {
+    public HintCheck(Storage store, Sealer sealer) {
         this.store = store;
-        this.hash = hash;
+        this.hash = store.hash;
         this.sealer = sealer;
-        this.due = now() + (store.settings().inline() ? 0 : DELAY_NANOS);
+        this.due = now() + (store.settings.inline() ? 0 : DELAY_NANOS);
         this.worker = store.worker("stave-keydir", this::verifyNext);
     }
 
     /** Checks at once that a segment's hint exists and belongs to it, and later reads all of it. */
-    void add(ListedSegment segment) {
+    public void add(ListedSegment segment) {
         try {
-            SegmentHint.open(store.directory(), segment).close();
+            SegmentHint.open(store.directory, segment).close();
             unverified.add(segment);
             worker.wake();
         } catch (BadHintException e) {
@@ -56,11 +55,11 @@ final class HintCheck implements AutoCloseable {
             return due - started;
         }
         ListedSegment segment = unverified.poll();
-        if (segment == null || store.errorHandler().failed()) {
+        if (segment == null || store.errorHandler.failed()) {
             return Worker.UNTIL_WOKEN;
         }
         try {
-            SegmentHint.verify(store.directory(), segment, hash);
+            SegmentHint.verify(store.directory, segment, hash);
         } catch (BadHintException e) {
             rebuild(segment);
         }
@@ -73,7 +72,7 @@ final class HintCheck implements AutoCloseable {
     }
 
     private long now() {
-        return store.settings().clock().nanos();
+        return store.settings.clock().nanos();
     }
 
     @Override

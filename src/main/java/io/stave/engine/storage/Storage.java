@@ -1,0 +1,228 @@
+package io.stave.engine.storage;
+
+import io.stave.Keydir;
+import io.stave.KeydirUnavailableException;
+import io.stave.Options;
+import io.stave.engine.common.BackgroundErrorHandler;
+import io.stave.engine.common.Counters;
+import io.stave.engine.common.EngineSettings;
+import io.stave.engine.common.EventDispatcher;
+import io.stave.engine.common.ExpiryClock;
+import io.stave.engine.common.StoreLog;
+import io.stave.engine.common.Worker;
+import io.stave.engine.disk.DiskSpace;
+import io.stave.engine.disk.Reserve;
+import io.stave.engine.disk.SegmentSizing;
+import io.stave.engine.format.compression.ZstdLibrary;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.keydir.KeyHash;
+import io.stave.engine.lock.Leadership;
+import io.stave.engine.read.BlobFiles;
+import io.stave.engine.read.ReadContext;
+import io.stave.engine.read.ReadPath;
+import io.stave.engine.recovery.KeydirLoad;
+import io.stave.engine.recovery.Recovery;
+import io.stave.engine.segments.ChangeRetention;
+import io.stave.engine.segments.Drops;
+import io.stave.engine.segments.HintBuilder;
+import io.stave.engine.segments.LiveBlobs;
+import io.stave.engine.segments.LiveSegments;
+import io.stave.engine.segments.ManifestEditor;
+import io.stave.engine.segments.PinnedFiles;
+import io.stave.engine.segments.ReaderEpoch;
+import io.stave.engine.segments.Reclaimer;
+import io.stave.engine.segments.StoreFiles;
+import io.stave.engine.segments.StoreLock;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of an open store that all other parts work on: its segments, MANIFEST, keydir and disk space. Creating it
+ * locks and recovers the directory. Thread-safe.
+ */
+public final class Storage {
+
+    public final StoreDirectory directory;
+    public final Options options;
+    public final EngineSettings settings;
+    public final ExpiryClock clock;
+    public final EventDispatcher events;
+    public final StoreLog logger;
+    public final Counters counters = new Counters();
+
+    /** Stops the store when a failure makes writing unsafe (I8). */
+    public final BackgroundErrorHandler errorHandler;
+
+    /** What the open has found, and has left for later. */
+    public final Recovery.Recovered recovered;
+
+    // Files.
+    public final ManifestEditor manifestEditor;
+    public final LiveSegments segments;
+    public final LiveBlobs liveBlobs;
+    public final PinnedFiles pinnedFiles;
+    public final HintBuilder hints;
+    public final DiskSpace space;
+    public final SegmentSizing sizing;
+
+    // Keys.
+    public final KeyHash hash;
+    public final KeydirLoad load;
+    public final ReadContext reading;
+    public final ReadPath reads;
+    public final Reclaimer reclaimer;
+    public final Publication publication;
+    public final Leadership leadership = new Leadership();
+
+    private final KeydirHandle keydirHandle;
+    private final ZstdLibrary.Lender zstdLender;
+    private @Nullable StoreLock lock;
+    private volatile Runnable diskFull = () -> {};
+
+    /**
+     * On failure, nothing is left open or locked.
+     *
+     * @param oldestUpload uploads from before this time, in epoch milliseconds, have expired
+     */
+    public Storage(
+            StoreDirectory directory,
+            Options options,
+            EventDispatcher events,
+            EngineSettings settings,
+            long oldestUpload)
+            throws IOException {
+        this.directory = directory;
+        this.options = options;
+        this.settings = settings;
+        this.events = events;
+        this.logger = new StoreLog(directory.path());
+        this.errorHandler = new BackgroundErrorHandler(events::stopped, logger);
+        ReaderEpoch epoch = new ReaderEpoch();
+        this.reclaimer = new Reclaimer(epoch, errorHandler, settings);
+        this.keydirHandle = KeydirHandle.of(options.keydir(), directory, reclaimer::retire);
+        try {
+            lock();
+            Reserve reserve = Reserve.open(directory);
+            this.recovered = recover(reserve, oldestUpload);
+            Manifest manifest = recovered.manifest();
+            long lastSequence = recovered.nextSequence() - 1;
+            this.clock = ExpiryClock.of(options.clock());
+            this.segments = recovered.segments();
+            this.liveBlobs = recovered.blobs().live();
+            this.hash = recovered.hash();
+            this.load = recovered.load();
+            this.pinnedFiles = new PinnedFiles(segments, reclaimer);
+            this.publication = new Publication(lastSequence);
+            this.hints = new HintBuilder(directory, hash, keydirHandle.factory());
+            this.sizing =
+                    new SegmentSizing(segments, options.mergePolicy(), options.segmentLength(), reserve.volumeBytes());
+            this.space = new DiskSpace(
+                    directory, segments, sizing, reserve, this::bytesToListDrops, () -> diskFull.run(), events);
+            this.zstdLender = space::lendLibraryShare;
+            this.manifestEditor = new ManifestEditor(
+                    directory,
+                    errorHandler,
+                    manifest,
+                    recovered.nextSegmentId(),
+                    () -> reserve.shrinkForManifest(segments.list().size() + 1, bytesToListDrops()),
+                    new ChangeRetention(options.keepChanges(), clock, manifest.retention(), lastSequence));
+            manifestEditor.beginEpoch(epochId(manifest.generation()), lastSequence);
+            BlobFiles blobFiles = new BlobFiles(directory, events, false);
+            this.reading = new ReadContext(directory, hash, load.keydir(), segments, epoch, clock, events, blobFiles);
+            this.reads = new ReadPath(reading, counters);
+            if (manifestEditor.allowsDrops()) {
+                reads.publish(null, Drops.of(manifest.unfinishedDrops(), manifest.lastSealedSequence()));
+                manifestEditor.retention().dropping(reads.drops().lastSilent());
+            }
+        } catch (IOException | RuntimeException | Error e) {
+            abandon(e);
+            throw e;
+        }
+    }
+
+    private void lock() throws IOException {
+        if (!options.createIfMissing() && !directory.exists(ManifestFile.NAME)) {
+            StoreFiles.checkNoDataFiles(directory);
+            throw new NoSuchFileException(ManifestFile.NAME, null, "there is no store, and createIfMissing is false");
+        }
+        lock = StoreLock.acquire(directory);
+    }
+
+    private Recovery.Recovered recover(Reserve reserve, long oldestUpload) throws IOException {
+        KeydirLoad.Settings loading = new KeydirLoad.Settings(keydirHandle.factory(), reclaimer::retire, settings);
+        try {
+            return new Recovery(directory, options.recoveryProgress(), loading, reserve, oldestUpload).run();
+        } catch (OutOfMemoryError e) {
+            if (options.keydir() == Keydir.CHRONICLE) {
+                throw new KeydirUnavailableException(
+                        "The keys of this store do not fit in memory: " + e.getMessage()
+                                + ". Give the process more memory.",
+                        e);
+            }
+            throw e;
+        }
+    }
+
+    /** The id only has to differ between copies of a store, and a {@code SecureRandom} would slow down every open. */
+    private long epochId(long generation) {
+        return directory.newNonce() ^ (generation << 48) ^ clock.now();
+    }
+
+    private long bytesToListDrops() {
+        return manifestEditor.bytesToList(reads.drops());
+    }
+
+    /** Reserves disk space. From now on, {@code onDiskFull} is called when an append is rejected for lack of it. */
+    public void start(Runnable onDiskFull) {
+        diskFull = onDiskFull;
+        space.refill();
+        ZstdLibrary.addLender(zstdLender);
+    }
+
+    /** Creates a worker whose {@code duty} returns the delay in nanoseconds until its next run. */
+    public Worker worker(String name, LongSupplier duty) {
+        return settings.worker(name, errorHandler, duty);
+    }
+
+    /** Changes with every get and write. */
+    public long calls() {
+        return counters.hits.sum() + counters.misses.sum() + counters.bytesWritten.get();
+    }
+
+    /** Ends an open that has failed before {@link #start}. */
+    public void abandon(Throwable cause) {
+        StoreLock held = lock;
+        try (directory;
+                held) {
+            reclaimer.close();
+            keydirHandle.close();
+        } catch (IOException | RuntimeException | Error e) {
+            cause.addSuppressed(e);
+        }
+    }
+
+    /**
+     * Frees memory if all readers have left. Closes the files, and releases the lock and the directory even on failure.
+     */
+    public void close(boolean readersLeft, Runnable closeLog) throws IOException {
+        StoreLock held = lock;
+        try (directory;
+                held) {
+            segments.all().forEach(segment -> segment.hint().close());
+            if (readersLeft) {
+                segments.all().forEach(segment -> segment.mapping().release());
+                reading.keydir().close();
+                load.abandon();
+                reclaimer.close(); // frees the tables that the keydir just retired
+                keydirHandle.close();
+            }
+            closeLog.run();
+            ZstdLibrary.removeLender(zstdLender);
+            space.close();
+        }
+    }
+}
