@@ -1,5 +1,13 @@
 package io.stave;
 
+import static io.stave.internal.Statistic.BYTES;
+import static io.stave.internal.Statistic.Kind.COUNTER;
+import static io.stave.internal.Statistic.Kind.MAX;
+import static io.stave.internal.Statistic.Kind.SUM;
+import static io.stave.internal.Statistic.NANOS;
+import static io.stave.internal.Statistic.OPERATIONS;
+
+import io.stave.internal.Statistic;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
@@ -34,9 +42,14 @@ import java.util.Objects;
  */
 public record Stats(
         Instant time,
+
+        @Statistic(kind = MAX, meter = "uptime", unit = NANOS, help = "How long the store has been open")
         long uptimeNanos,
+
+        @Statistic(kind = SUM, meter = "keys", unit = "keys", help = "Keys in the store")
         long keys,
-        long lastVersion,
+
+        @Statistic(kind = MAX, meter = "") long lastVersion,
         Space space,
         Blobs blobs,
         Keydir keydir,
@@ -50,6 +63,12 @@ public record Stats(
         RangeIndex rangeIndex,
         Sizes sizes,
         Transactions transactions,
+
+        @Statistic(
+                kind = SUM,
+                meter = "drops.unfinished",
+                unit = "drops",
+                help = "Drops whose keys are still being removed")
         int unfinishedDrops) {
 
     /** Rejects null components and makes an immutable copy of the list. */
@@ -150,7 +169,16 @@ public record Stats(
      *     heap, and at most 1 GiB
      * @since 0.7
      */
-    public record RangeIndex(long bytes, long limit) {}
+    public record RangeIndex(
+            @Statistic(kind = SUM, meter = "range.index.memory", unit = BYTES, help = "Heap used by the range index")
+            long bytes,
+
+            @Statistic(
+                    kind = MAX,
+                    meter = "range.index.limit",
+                    unit = BYTES,
+                    help = "Heap that the range indexes of all stores may use")
+            long limit) {}
 
     /**
      * The key spaces whose {@linkplain KeySpace#size() size} the store keeps up to date.
@@ -159,7 +187,16 @@ public record Stats(
      * @param bytes the memory for the expiries of their keys. Beyond 16 KiB, it is off-heap
      * @since 0.8
      */
-    public record Sizes(int spaces, long bytes) {}
+    public record Sizes(
+            @Statistic(kind = SUM, meter = "sizes.spaces", unit = "spaces", help = "Key spaces whose size is kept")
+            int spaces,
+
+            @Statistic(
+                    kind = SUM,
+                    meter = "sizes.memory",
+                    unit = BYTES,
+                    help = "Memory used to keep the sizes of key spaces")
+            long bytes) {}
 
     /**
      * Counters of {@linkplain Transaction transactions}, including {@linkplain Stave#update updates} and increments.
@@ -173,7 +210,47 @@ public record Stats(
      * @since 0.8
      */
     public record Transactions(
-            long commits, long conflicts, long queuedNanos, long timeouts, int open, long oldestNanos) {}
+            @Statistic(
+                    kind = COUNTER,
+                    meter = "transactions.commits",
+                    unit = OPERATIONS,
+                    help = "Transactions and updates that have committed")
+            long commits,
+
+            @Statistic(
+                    kind = COUNTER,
+                    meter = "transactions.conflicts",
+                    unit = OPERATIONS,
+                    help = "Attempts of transactions and updates that ended in a conflict")
+            long conflicts,
+
+            @Statistic(
+                    kind = COUNTER,
+                    meter = "transactions.queued",
+                    unit = NANOS,
+                    help = "Time that transactions and updates have waited for conflicting ones")
+            long queuedNanos,
+
+            @Statistic(
+                    kind = COUNTER,
+                    meter = "transactions.timeouts",
+                    unit = OPERATIONS,
+                    help = "Functions that lost their place in the queue because they kept others waiting")
+            long timeouts,
+
+            @Statistic(
+                    kind = SUM,
+                    meter = "transactions.open",
+                    unit = "transactions",
+                    help = "Transactions that were begun and have not ended")
+            int open,
+
+            @Statistic(
+                    kind = MAX,
+                    meter = "transactions.oldest",
+                    unit = NANOS,
+                    help = "How long the oldest transaction has been open")
+            long oldestNanos) {}
 
     /**
      * Disk usage of all segments.
@@ -194,13 +271,36 @@ public record Stats(
      * @since 0.1
      */
     public record Space(
+            @Statistic(kind = SUM, meter = "space.disk", unit = BYTES, help = "Bytes in use in all segments")
             long diskBytes,
+
+            @Statistic(kind = SUM, meter = "space.live", unit = BYTES, help = "Bytes of live records")
             long liveBytes,
+
+            @Statistic(kind = SUM, meter = "space.dead", unit = BYTES, help = "Bytes that a merge can reclaim")
             long deadBytes,
+
+            @Statistic(kind = SUM, meter = "space.expired", unit = BYTES, help = "Dead bytes from expired values")
             long expiredBytes,
+
+            @Statistic(kind = SUM, meter = "space.tombstones", unit = BYTES, help = "Bytes of tombstones")
             long tombstoneBytes,
+
+            @Statistic(kind = SUM, meter = "space.mapped", unit = BYTES, help = "Bytes of segments mapped for reading")
             long mappedBytes,
+
+            @Statistic(
+                    kind = SUM,
+                    meter = "space.pinned",
+                    unit = BYTES,
+                    help = "Bytes of replaced segments that snapshots or reads still hold")
             long pinnedBytes,
+
+            @Statistic(
+                    kind = SUM,
+                    meter = "space.linked",
+                    unit = BYTES,
+                    help = "Bytes of segments that hard links hold")
             long linkedBytes) {
 
         /** Creates statistics without linked bytes. */
@@ -216,6 +316,7 @@ public record Stats(
         }
 
         /** {@return the space amplification, {@code diskBytes / liveBytes}, or 0 if nothing is live} */
+        @Statistic(kind = MAX, meter = "space.amplification", help = "Space amplification: bytes on disk per live byte")
         public double amplification() {
             return liveBytes == 0 ? 0 : (double) diskBytes / liveBytes;
         }
@@ -231,7 +332,19 @@ public record Stats(
      *     deleted when the last holder finishes. Those of a drop that a snapshot delays also still count as live
      * @since 0.1
      */
-    public record Blobs(long count, long bytes, long pinnedBytes) {}
+    public record Blobs(
+            @Statistic(kind = SUM, meter = "blobs", unit = "blobs", help = "Values stored in blob files")
+            long count,
+
+            @Statistic(kind = SUM, meter = "blobs.live", unit = BYTES, help = "Bytes of values stored in blob files")
+            long bytes,
+
+            @Statistic(
+                    kind = SUM,
+                    meter = "blobs.pinned",
+                    unit = BYTES,
+                    help = "Bytes of unreferenced blobs that snapshots or checkpoints still hold")
+            long pinnedBytes) {}
 
     /**
      * Memory usage of the keydir.
@@ -240,7 +353,12 @@ public record Stats(
      * @param load the fraction of its slots in use, 0 to 1
      * @since 0.1
      */
-    public record Keydir(long bytes, double load) {}
+    public record Keydir(
+            @Statistic(kind = SUM, meter = "keydir.memory", unit = BYTES, help = "Off-heap memory used by the keydir")
+            long bytes,
+
+            @Statistic(kind = MAX, meter = "keydir.load", help = "Load factor of the keydir")
+            double load) {}
 
     /**
      * Operation counters.
@@ -254,7 +372,38 @@ public record Stats(
      * @param asyncBytesInFlight bytes of asynchronous writes accepted but not yet completed
      * @since 0.1
      */
-    public record Operations(long puts, long deletes, long batches, long hits, long misses, long asyncBytesInFlight) {
+    public record Operations(
+            @Statistic(kind = COUNTER, meter = "puts", unit = OPERATIONS, help = "Puts applied")
+            long puts,
+
+            @Statistic(kind = COUNTER, meter = "deletes", unit = OPERATIONS, help = "Deletes applied")
+            long deletes,
+
+            @Statistic(kind = COUNTER, meter = "batches", unit = OPERATIONS, help = "Batches applied")
+            long batches,
+
+            @Statistic(
+                    kind = COUNTER,
+                    meter = "gets",
+                    unit = OPERATIONS,
+                    help = "Reads",
+                    tags = {"result", "hit"})
+            long hits,
+
+            @Statistic(
+                    kind = COUNTER,
+                    meter = "gets",
+                    unit = OPERATIONS,
+                    help = "Reads",
+                    tags = {"result", "miss"})
+            long misses,
+
+            @Statistic(
+                    kind = SUM,
+                    meter = "async.pending",
+                    unit = BYTES,
+                    help = "Bytes of asynchronous writes in flight")
+            long asyncBytesInFlight) {
 
         /** {@return the total number of reads: {@link #hits()} plus {@link #misses()}} */
         public long gets() {
@@ -270,9 +419,15 @@ public record Stats(
      * @param forceNanos the latency of segment fsyncs, in nanoseconds
      * @since 0.1
      */
-    public record Commits(long bytesWritten, Distribution groupRecords, Distribution forceNanos) {
+    public record Commits(
+            @Statistic(kind = COUNTER, meter = "appended", unit = BYTES, help = "Bytes appended by writes")
+            long bytesWritten,
+
+            Distribution groupRecords,
+            Distribution forceNanos) {
 
         /** {@return the number of groups committed} */
+        @Statistic(kind = COUNTER, meter = "groups", unit = "groups", help = "Groups of writes committed together")
         public long groups() {
             return groupRecords.count();
         }
@@ -293,7 +448,33 @@ public record Stats(
      * @param slowestDeletionNanos the slowest of the last five deletions of an input of 8 MiB or more, or 0; since 0.8
      * @since 0.1
      */
-    public record Merges(long count, boolean running, long bytesRead, long bytesWritten, long slowestDeletionNanos) {
+    public record Merges(
+            @Statistic(kind = COUNTER, meter = "merges", unit = "merges", help = "Merges completed")
+            long count,
+
+            @Statistic(kind = MAX, meter = "merges.running", help = "Whether a merge is running, 0 or 1")
+            boolean running,
+
+            @Statistic(
+                    kind = COUNTER,
+                    meter = "merge.read",
+                    unit = BYTES,
+                    help = "Bytes of segments that merges replaced")
+            long bytesRead,
+
+            @Statistic(
+                    kind = COUNTER,
+                    meter = "merge.written",
+                    unit = BYTES,
+                    help = "Bytes of segments that merges wrote")
+            long bytesWritten,
+
+            @Statistic(
+                    kind = MAX,
+                    meter = "merge.deletion",
+                    unit = NANOS,
+                    help = "Slowest recent deletion of a merged segment")
+            long slowestDeletionNanos) {
 
         /** Creates the counters of merges that have deleted nothing. */
         public Merges(long count, boolean running, long bytesRead, long bytesWritten) {
@@ -314,7 +495,19 @@ public record Stats(
      * @param undoBytes the memory used to track keys that have changed since they were opened
      * @since 0.1
      */
-    public record Snapshots(int open, long oldestNanos, long undoBytes) {}
+    public record Snapshots(
+            @Statistic(kind = SUM, meter = "snapshots", unit = "snapshots", help = "Open snapshots")
+            int open,
+
+            @Statistic(
+                    kind = MAX,
+                    meter = "snapshots.oldest",
+                    unit = NANOS,
+                    help = "How long the oldest snapshot has been open")
+            long oldestNanos,
+
+            @Statistic(kind = SUM, meter = "snapshots.undo", unit = BYTES, help = "Off-heap memory used by snapshots")
+            long undoBytes) {}
 
     /**
      * Write throttling, applied when writers create dead bytes faster than merges reclaim them or when the disk is
@@ -326,7 +519,20 @@ public record Stats(
      * @see MergePolicy
      * @since 0.1
      */
-    public record BackPressure(long delayNanos, long totalNanos) {
+    public record BackPressure(
+            @Statistic(
+                    kind = MAX,
+                    meter = "backpressure.delay",
+                    unit = NANOS,
+                    help = "How long the latest write group was stalled to let merges catch up")
+            long delayNanos,
+
+            @Statistic(
+                    kind = COUNTER,
+                    meter = "backpressure.delayed",
+                    unit = NANOS,
+                    help = "Total time that writes were stalled to let merges catch up")
+            long totalNanos) {
         /** {@return whether writers are being throttled} */
         public boolean engaged() {
             return delayNanos > 0;
@@ -337,6 +543,10 @@ public record Stats(
      * {@return the write amplification: bytes written to segments by writes and merges, per byte appended by writes} It
      * is 0 before the first write.
      */
+    @Statistic(
+            kind = MAX,
+            meter = "write.amplification",
+            help = "Write amplification: bytes written, including by merges, per byte appended")
     public double writeAmplification() {
         long appended = commits.bytesWritten;
         return appended == 0 ? 0 : (double) (appended + merges.bytesWritten) / appended;

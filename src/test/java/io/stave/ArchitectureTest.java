@@ -48,9 +48,9 @@ import org.junit.jupiter.api.Test;
  * cli ----------+----------+
  * </pre>
  *
- * API, engine and cli share the value types in {@code internal}, which use no other layer. API, adapters, engine and
- * those types make up the library jar. The crash test kit uses only the API, except for its {@code Recorder}, and
- * nothing uses it.
+ * All of them share the value types in {@code internal}, which use no other layer. API, adapters, engine and those
+ * types make up the library jar. The crash test kit uses only the API, except for its {@code Recorder}, and nothing
+ * uses it.
  */
 @Tag("checks")
 class ArchitectureTest {
@@ -96,7 +96,7 @@ class ArchitectureTest {
         layers = layers.whereLayer("API").mayOnlyAccessLayers("engine", "internal");
         layers = layers.whereLayer("engine").mayOnlyAccessLayers("API", "internal");
         layers = layers.whereLayer("internal").mayNotAccessAnyLayer();
-        layers = layers.whereLayer("adapters").mayOnlyAccessLayers("API");
+        layers = layers.whereLayer("adapters").mayOnlyAccessLayers("API", "internal");
         layers = layers.whereLayer("cli").mayOnlyAccessLayers("API", "engine", "internal");
         layers = layers.whereLayer("crashtest").mayOnlyAccessLayers("API");
         layers = layers.whereLayer("crashtest").mayNotBeAccessedByAnyLayer();

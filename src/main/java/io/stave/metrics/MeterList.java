@@ -10,12 +10,15 @@ import io.micrometer.core.instrument.TimeGauge;
 import io.stave.Distribution;
 import io.stave.Stats;
 import io.stave.StoreHealth;
+import io.stave.internal.Records;
+import io.stave.internal.Statistic;
+import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
-import java.util.function.ToLongFunction;
 
 /**
  * Registers and tracks the meters of one store. Once the store is closed, gauges report NaN and counters keep their
@@ -47,6 +50,41 @@ final class MeterList {
     private void register(Meter.Type type, String name, Tags how, Function<MeterRegistry, Meter> builder) {
         Meter unused = registry.removeByPreFilterId(new Meter.Id(name, how, null, null, type));
         meters.add(builder.apply(registry));
+    }
+
+    /** Registers the meter of each {@link Statistic} in a part of the statistics, and in the records inside it. */
+    void declaredBy(Class<?> type, Function<Stats, Object> part) {
+        for (Method accessor : type.getMethods()) {
+            Function<Stats, Object> value = stats -> Objects.requireNonNull(Records.get(accessor, part.apply(stats)));
+            Statistic declared = accessor.getAnnotation(Statistic.class);
+            if (declared != null && !declared.meter().isEmpty()) {
+                add(declared, stats -> number(value.apply(stats)));
+            } else if (accessor.getReturnType().getEnclosingClass() == Stats.class) {
+                declaredBy(accessor.getReturnType(), value);
+            }
+        }
+    }
+
+    private static double number(Object value) {
+        return value instanceof Number number ? number.doubleValue() : (Boolean) value ? 1 : 0;
+    }
+
+    private void add(Statistic declared, ToDoubleFunction<Stats> value) {
+        String name = "stave." + declared.meter();
+        boolean isTime = declared.unit().equals(Statistic.NANOS);
+        if (declared.kind() == Statistic.Kind.COUNTER) {
+            double divisor = isTime ? NANOS_PER_SECOND : 1;
+            counter(
+                    name,
+                    isTime ? "seconds" : declared.unit(),
+                    declared.help(),
+                    stats -> value.applyAsDouble(stats) / divisor,
+                    declared.tags());
+        } else if (isTime) {
+            timeGauge(name, declared.help(), tags.and(declared.tags()), value);
+        } else {
+            rawGauge(name, declared.unit(), declared.help(), tags.and(declared.tags()), ifLive(value));
+        }
     }
 
     void gauge(String name, String unit, String description, ToDoubleFunction<Stats> value) {
@@ -99,11 +137,6 @@ final class MeterList {
                 .description(description)
                 .tags(how);
         register(Meter.Type.COUNTER, name, how, counter::register);
-    }
-
-    /** Registers a counter of seconds from a total in nanoseconds. */
-    void secondsCounter(String name, String description, ToLongFunction<Stats> nanos) {
-        counter(name, "seconds", description, stats -> nanos.applyAsLong(stats) / NANOS_PER_SECOND);
     }
 
     /** Registers a timer with count and sum, plus gauges for the percentiles and the maximum since the open. */

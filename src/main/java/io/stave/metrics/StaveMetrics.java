@@ -137,12 +137,8 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
         REGISTRATION_LOCK.lock();
         try {
             MeterList list = new MeterList(registry, statsCache, tags);
-            space(list);
-            memory(list);
-            operations(list);
-            transactions(list);
-            commits(list);
-            merges(list);
+            list.declaredBy(Stats.class, stats -> stats);
+            listsAndDistributions(list);
             state(list);
             if (writable) {
                 health(list);
@@ -165,40 +161,8 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
         }
     }
 
-    private static void space(MeterList list) {
-        bytes(list, "stave.space.disk", "Bytes in use in all segments", stats -> stats.space()
-                .diskBytes());
-        bytes(list, "stave.space.live", "Bytes of live records", stats -> stats.space()
-                .liveBytes());
-        bytes(list, "stave.space.dead", "Bytes that a merge can reclaim", stats -> stats.space()
-                .deadBytes());
-        bytes(list, "stave.space.expired", "Dead bytes from expired values", stats -> stats.space()
-                .expiredBytes());
-        bytes(list, "stave.space.tombstones", "Bytes of tombstones", stats -> stats.space()
-                .tombstoneBytes());
-        bytes(list, "stave.space.mapped", "Bytes of segments mapped for reading", stats -> stats.space()
-                .mappedBytes());
-        bytes(
-                list,
-                "stave.space.pinned",
-                "Bytes of replaced segments that snapshots or reads still hold",
-                stats -> stats.space().pinnedBytes());
-        bytes(list, "stave.space.linked", "Bytes of segments that hard links hold", stats -> stats.space()
-                .linkedBytes());
-        list.gauge(
-                "stave.space.amplification",
-                "",
-                "Space amplification: bytes on disk per live byte",
-                stats -> stats.space().amplification());
-        list.gauge("stave.blobs", "blobs", "Values stored in blob files", stats -> stats.blobs()
-                .count());
-        bytes(list, "stave.blobs.live", "Bytes of values stored in blob files", stats -> stats.blobs()
-                .bytes());
-        bytes(
-                list,
-                "stave.blobs.pinned",
-                "Bytes of unreferenced blobs that snapshots or checkpoints still hold",
-                stats -> stats.blobs().pinnedBytes());
+    /** The meters of the components that are not numbers. */
+    private static void listsAndDistributions(MeterList list) {
         list.gauge("stave.segments", "segments", "Live segments", stats -> stats.segments()
                 .size());
         list.gauge(
@@ -206,93 +170,6 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
                 "segments",
                 "Segments with a corrupt record",
                 stats -> stats.segments().stream().filter(SegmentStats::damaged).count());
-    }
-
-    private static void memory(MeterList list) {
-        list.gauge("stave.keys", "keys", "Keys in the store", Stats::keys);
-        bytes(list, "stave.keydir.memory", "Off-heap memory used by the keydir", stats -> stats.keydir()
-                .bytes());
-        list.gauge("stave.keydir.load", "", "Load factor of the keydir", stats -> stats.keydir()
-                .load());
-        bytes(list, "stave.range.index.memory", "Heap used by the range index", stats -> stats.rangeIndex()
-                .bytes());
-        bytes(
-                list,
-                "stave.range.index.limit",
-                "Heap that the range indexes of all stores may use",
-                stats -> stats.rangeIndex().limit());
-        list.gauge("stave.snapshots", "snapshots", "Open snapshots", stats -> stats.snapshots()
-                .open());
-        list.timeGauge(
-                "stave.snapshots.oldest", "How long the oldest snapshot has been open", stats -> stats.snapshots()
-                        .oldestNanos());
-        bytes(list, "stave.snapshots.undo", "Off-heap memory used by snapshots", stats -> stats.snapshots()
-                .undoBytes());
-        bytes(list, "stave.sizes.memory", "Memory used to keep the sizes of key spaces", stats -> stats.sizes()
-                .bytes());
-    }
-
-    private static void transactions(MeterList list) {
-        list.gauge(
-                "stave.transactions.open",
-                "transactions",
-                "Transactions that were begun and have not ended",
-                stats -> stats.transactions().open());
-        list.timeGauge(
-                "stave.transactions.oldest",
-                "How long the oldest transaction has been open",
-                stats -> stats.transactions().oldestNanos());
-        list.counter(
-                "stave.transactions.commits",
-                "operations",
-                "Transactions and updates that have committed",
-                stats -> stats.transactions().commits());
-        list.counter(
-                "stave.transactions.conflicts",
-                "operations",
-                "Attempts of transactions and updates that ended in a conflict",
-                stats -> stats.transactions().conflicts());
-        list.secondsCounter(
-                "stave.transactions.queued",
-                "Time that transactions and updates have waited for conflicting ones",
-                stats -> stats.transactions().queuedNanos());
-        list.counter(
-                "stave.transactions.timeouts",
-                "operations",
-                "Functions that lost their place in the queue because they kept others waiting",
-                stats -> stats.transactions().timeouts());
-    }
-
-    private static void operations(MeterList list) {
-        list.counter(
-                "stave.gets",
-                BaseUnits.OPERATIONS,
-                "Reads",
-                stats -> stats.operations().hits(),
-                "result",
-                "hit");
-        list.counter(
-                "stave.gets",
-                BaseUnits.OPERATIONS,
-                "Reads",
-                stats -> stats.operations().misses(),
-                "result",
-                "miss");
-        list.counter("stave.puts", BaseUnits.OPERATIONS, "Puts applied", stats -> stats.operations()
-                .puts());
-        list.counter("stave.deletes", BaseUnits.OPERATIONS, "Deletes applied", stats -> stats.operations()
-                .deletes());
-        list.counter("stave.batches", BaseUnits.OPERATIONS, "Batches applied", stats -> stats.operations()
-                .batches());
-        bytes(list, "stave.async.pending", "Bytes of asynchronous writes in flight", stats -> stats.operations()
-                .asyncBytesInFlight());
-    }
-
-    private static void commits(MeterList list) {
-        list.counter("stave.appended", BaseUnits.BYTES, "Bytes appended by writes", stats -> stats.commits()
-                .bytesWritten());
-        list.counter("stave.groups", "groups", "Groups of writes committed together", stats -> stats.commits()
-                .groups());
         list.counter(
                 "stave.group.records",
                 "records",
@@ -302,44 +179,10 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
                 .groupRecords());
         list.timer("stave.force", "Latency of segment fsyncs", stats -> stats.commits()
                 .forceNanos());
-        list.timeGauge(
-                "stave.backpressure.delay",
-                "How long the latest write group was stalled to let merges catch up",
-                stats -> stats.backPressure().delayNanos());
-        list.secondsCounter(
-                "stave.backpressure.delayed",
-                "Total time that writes were stalled to let merges catch up",
-                stats -> stats.backPressure().totalNanos());
-    }
-
-    private static void merges(MeterList list) {
-        list.gauge(
-                "stave.drops.unfinished", "drops", "Drops whose keys are still being removed", Stats::unfinishedDrops);
-        list.counter("stave.merges", "merges", "Merges completed", stats -> stats.merges()
-                .count());
-        list.gauge(
-                "stave.merges.running",
-                "",
-                "Whether a merge is running, 0 or 1",
-                stats -> stats.merges().running() ? 1 : 0);
-        list.counter(
-                "stave.merge.read", BaseUnits.BYTES, "Bytes of segments that merges replaced", stats -> stats.merges()
-                        .bytesRead());
-        list.counter(
-                "stave.merge.written", BaseUnits.BYTES, "Bytes of segments that merges wrote", stats -> stats.merges()
-                        .bytesWritten());
-        list.timeGauge("stave.merge.deletion", "Slowest recent deletion of a merged segment", stats -> stats.merges()
-                .slowestDeletionNanos());
-        list.gauge(
-                "stave.write.amplification",
-                "",
-                "Write amplification: bytes written, including by merges, per byte appended",
-                Stats::writeAmplification);
     }
 
     private static void state(MeterList list) {
         list.rawGauge("stave.live", "", "Whether the store is open, 0 or 1", taken -> isOpen(taken) ? 1 : 0);
-        list.timeGauge("stave.uptime", "How long the store has been open", Stats::uptimeNanos);
         list.timeGauge("stave.recovery.duration", "How long the open took", stats -> stats.recovery()
                 .duration()
                 .toNanos());
@@ -377,9 +220,5 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
     private static double room(StoreHealth health, ToDoubleFunction<DiskRoom> bytes) {
         DiskRoom room = health.disk();
         return room == null ? Double.NaN : bytes.applyAsDouble(room);
-    }
-
-    private static void bytes(MeterList list, String name, String description, ToDoubleFunction<Stats> value) {
-        list.gauge(name, BaseUnits.BYTES, description, value);
     }
 }

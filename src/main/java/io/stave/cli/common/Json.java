@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
 import io.stave.Stave;
+import io.stave.internal.Records;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.StringWriter;
@@ -14,7 +15,6 @@ import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.RecordComponent;
 import java.util.Collection;
 import java.util.Locale;
@@ -81,7 +81,7 @@ public final class Json {
     /** Writes a record's components into the currently open object. */
     private static void fields(Record record, JsonGenerator json) throws IOException {
         for (RecordComponent component : record.getClass().getRecordComponents()) {
-            Object value = component(component, record);
+            Object value = Records.get(component.getAccessor(), record);
             if (value != null || !component.isAnnotationPresent(OmitIfNull.class)) {
                 json.writeFieldName(component.getName());
                 value(value, json);
@@ -120,15 +120,6 @@ public final class Json {
             json.writeString(constant.name().toLowerCase(Locale.ROOT));
         } else {
             json.writeString(value.toString());
-        }
-    }
-
-    /** Reads a component of a public record. */
-    public static @Nullable Object component(RecordComponent component, Record record) {
-        try {
-            return component.getAccessor().invoke(record);
-        } catch (IllegalAccessException | InvocationTargetException e) {
-            throw new LinkageError("cannot read record component " + component, e);
         }
     }
 }

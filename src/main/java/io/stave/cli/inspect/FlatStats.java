@@ -1,11 +1,9 @@
 package io.stave.cli.inspect;
 
-import io.stave.SegmentStats;
 import io.stave.Stats;
-import io.stave.cli.common.Json;
 import io.stave.engine.segments.StoreFiles;
+import io.stave.engine.stats.StatsText;
 import java.io.IOException;
-import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -20,9 +18,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FlatStats {
 
-    private static final String HEADER_LINE = "stave-stats 1";
-    private static final String TRAILER_LINE = "end";
-
     private FlatStats() {}
 
     /** Reads the STATS file. Returns null if it is missing or incomplete. */
@@ -34,8 +29,8 @@ public final class FlatStats {
             return null;
         }
         if (lines.isEmpty()
-                || !lines.get(0).equals(HEADER_LINE)
-                || !lines.get(lines.size() - 1).equals(TRAILER_LINE)) {
+                || !lines.get(0).equals(StatsText.HEADER)
+                || !lines.get(lines.size() - 1).equals(StatsText.TRAILER)) {
             return null;
         }
         Map<String, Object> metrics = new LinkedHashMap<>();
@@ -62,27 +57,8 @@ public final class FlatStats {
     /** Flattens a {@link Stats} record. */
     static Map<String, Object> of(Stats stats) {
         Map<String, Object> metrics = new LinkedHashMap<>();
-        add("", stats, metrics);
+        StatsText.forEach("", stats, (name, value) -> metrics.put(name, plain(value)));
         return metrics;
-    }
-
-    private static void add(String prefix, Record record, Map<String, Object> metrics) {
-        for (RecordComponent component : record.getClass().getRecordComponents()) {
-            String name = prefix + component.getName();
-            Object value = Json.component(component, record);
-            if (value instanceof Record inner) {
-                add(name + '.', inner, metrics);
-            } else if (value instanceof List<?> list) {
-                metrics.put(name + ".count", list.size());
-                for (Object element : list) {
-                    if (element instanceof SegmentStats segment) {
-                        add(name + '.' + segment.fileName() + '.', segment, metrics);
-                    }
-                }
-            } else {
-                metrics.put(name, plain(value));
-            }
-        }
     }
 
     private static Object plain(@Nullable Object value) {

@@ -3,7 +3,6 @@ package io.stave.engine.merge;
 import io.stave.DiskRoom.Level;
 import io.stave.MergePlan;
 import io.stave.MergePolicy;
-import io.stave.SegmentStats;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.DiskSpace.MergeRoom;
 import io.stave.engine.disk.MergeSpace;
@@ -21,6 +20,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.function.ToLongFunction;
@@ -57,34 +57,8 @@ public final class MergeInputs {
 
     /** The same, as if the drops had been dealt with. Only a merge of all segments finishes them. */
     MergePlan planManual(@Nullable Collection<Long> chosen, UnfinishedDrops.Forecast drops) {
-        List<Candidate> candidates = new ArrayList<>();
-        for (Candidate now : candidates(retainAfter(), id -> null)) {
-            long garbage = Math.min(
-                    drops.garbage().getOrDefault((int) now.id(), 0L),
-                    now.stats().liveBytes());
-            boolean refused = chosen != null || drops.homes().contains(now.id());
-            candidates.add(new Candidate(
-                    withGarbage(now.stats(), garbage),
-                    now.tombstones(),
-                    now.standalone(),
-                    refused ? now.refused() : null));
-        }
-        return planManual(chosen, candidates);
-    }
-
-    private static SegmentStats withGarbage(SegmentStats stats, long bytes) {
-        return new SegmentStats(
-                stats.id(),
-                stats.fileName(),
-                stats.state(),
-                stats.length(),
-                stats.liveBytes() - bytes,
-                stats.deadBytes() + bytes,
-                stats.expiredBytes(),
-                stats.tombstoneBytes(),
-                stats.damaged(),
-                stats.minVersion(),
-                stats.maxVersion());
+        Set<Long> homes = chosen == null ? drops.homes() : reads.drops().homes();
+        return planManual(chosen, candidates(retainAfter(), orHome(homes, id -> null), drops.garbage()));
     }
 
     private MergePlan planManual(@Nullable Collection<Long> chosen, List<Candidate> candidates) {
@@ -114,7 +88,7 @@ public final class MergeInputs {
     /** Plans a background round that compresses or decompresses about one segment, within half of the free space. */
     MergePlan forConversion(MergeRoom room, LongFunction<@Nullable String> refused) throws IOException {
         boolean compress = compression.compresses();
-        LongFunction<@Nullable String> unavailable = orHome(refused);
+        LongFunction<@Nullable String> unavailable = orHome(reads.drops().homes(), refused);
         List<Segment> waiting = compression
                 .unconverted(compress)
                 .filter(segment -> unavailable.apply(segment.id()) == null)
@@ -146,18 +120,21 @@ public final class MergeInputs {
     }
 
     private List<Candidate> candidates(long retainAfter, LongFunction<@Nullable String> refused) {
-        LongFunction<@Nullable String> unavailable = orHome(refused);
+        return candidates(retainAfter, orHome(reads.drops().homes(), refused), Map.of());
+    }
+
+    private List<Candidate> candidates(
+            long retainAfter, LongFunction<@Nullable String> unavailable, Map<Integer, Long> garbage) {
         return segments.list().stream()
                 .map(segment -> new Candidate(
-                        segment.stats(),
+                        segment.stats(garbage.getOrDefault(segment.handle(), 0L), 0),
                         tombstones(segment, retainAfter),
                         compression.isStandalone(segment),
                         unavailable.apply(segment.id())))
                 .toList();
     }
 
-    private LongFunction<@Nullable String> orHome(LongFunction<@Nullable String> refused) {
-        Set<Long> homes = reads.drops().homes();
+    private static LongFunction<@Nullable String> orHome(Set<Long> homes, LongFunction<@Nullable String> refused) {
         return id -> homes.contains(id) ? "it holds the record of an unfinished drop" : refused.apply(id);
     }
 

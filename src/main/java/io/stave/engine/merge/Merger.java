@@ -110,11 +110,6 @@ public final class Merger {
         this.logger = store.logger;
     }
 
-    /** How long the slowest recent deletion of an input took. */
-    public long slowestDeletionNanos() {
-        return store.sizing.deletions().slowestNanos();
-    }
-
     /** Merges the chosen segments, or all if {@code chosen} is null. */
     public MergeReport merge(@Nullable Collection<Long> chosen) {
         return reported(false, merged -> {

@@ -444,11 +444,12 @@ public final class SecondaryStore {
     public Stats visibleStats(LongPredicate selected) throws IOException {
         refreshLock.lock();
         try {
-            Stats counted = stats();
+            ensureOpen();
+            firstLoad.await();
             if (halfRefreshed) {
                 throw new IOException("the last refresh did not complete; refresh again");
             }
-            return new VisibleStats(hash, clock, reads).correct(counted, selected, !refreshed);
+            return new VisibleStats(hash, clock, reads).of(stats, view, selected, !refreshed);
         } finally {
             refreshLock.unlock();
         }
@@ -457,7 +458,13 @@ public final class SecondaryStore {
     public Stats peekStats() {
         ensureOpen();
         SecondaryView previous = view;
-        return stats.of(previous.keydir(), previous.segments(), previous.version(), reads.drops());
+        return stats.of(
+                previous.keydir(),
+                previous.segments(),
+                previous.version(),
+                reads.drops(),
+                previous.segments().stats(),
+                0);
     }
 
     private void ensureOpen() {

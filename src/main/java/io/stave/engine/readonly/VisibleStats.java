@@ -15,6 +15,7 @@ import io.stave.engine.keydir.Location;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.stats.StatsReport;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,27 +54,25 @@ final class VisibleStats {
     }
 
     /**
-     * Returns a corrected copy.
+     * Returns the statistics of the current view.
      *
      * @param selected the ids of the segments to examine
      * @param knowsExpiries whether a segment without known expiries has none
      */
-    Stats correct(Stats stats, LongPredicate selected, boolean knowsExpiries) throws IOException {
+    Stats of(StatsReport report, SecondaryView view, LongPredicate selected, boolean knowsExpiries) throws IOException {
         long lastDrop =
                 drops.isEmpty() ? 0 : drops.list().get(drops.list().size() - 1).sequence();
-        Absent total = new Absent();
+        long absentKeys = 0;
         List<SegmentStats> segments = new ArrayList<>();
         for (Segment segment : reads.segments()) {
             boolean mayHaveAny = !knowsExpiries || segment.hasExpiries() || segment.minSequence() < lastDrop;
             Absent absent = (mayHaveAny && segment.liveBytes() > 0 && selected.test(segment.id()))
                     ? find(segment)
                     : new Absent();
-            segments.add(without(absent, segment.stats()));
-            total.keys += absent.keys;
-            total.bytes += absent.bytes;
-            total.expiredBytes += absent.expiredBytes;
+            segments.add(segment.stats(absent.bytes, absent.expiredBytes));
+            absentKeys += absent.keys;
         }
-        return without(total, stats, segments);
+        return report.of(view.keydir(), view.segments(), view.version(), drops, segments, absentKeys);
     }
 
     private Absent find(Segment segment) throws IOException {
@@ -109,51 +108,5 @@ final class VisibleStats {
             absent.bytes += entry.length();
             absent.expiredBytes += dropped ? 0 : entry.length();
         }
-    }
-
-    private static SegmentStats without(Absent absent, SegmentStats stats) {
-        return new SegmentStats(
-                stats.id(),
-                stats.fileName(),
-                stats.state(),
-                stats.length(),
-                stats.liveBytes() - absent.bytes,
-                stats.deadBytes() + absent.bytes,
-                stats.expiredBytes() + absent.expiredBytes,
-                stats.tombstoneBytes(),
-                stats.damaged(),
-                stats.minVersion(),
-                stats.maxVersion());
-    }
-
-    private static Stats without(Absent absent, Stats stats, List<SegmentStats> segments) {
-        Stats.Space space = stats.space();
-        return new Stats(
-                stats.time(),
-                stats.uptimeNanos(),
-                stats.keys() - absent.keys,
-                stats.lastVersion(),
-                new Stats.Space(
-                        space.diskBytes(),
-                        space.liveBytes() - absent.bytes,
-                        space.deadBytes() + absent.bytes,
-                        space.expiredBytes() + absent.expiredBytes,
-                        space.tombstoneBytes(),
-                        space.mappedBytes(),
-                        space.pinnedBytes(),
-                        space.linkedBytes()),
-                stats.blobs(),
-                stats.keydir(),
-                stats.operations(),
-                stats.commits(),
-                stats.merges(),
-                stats.snapshots(),
-                stats.backPressure(),
-                segments,
-                stats.recovery(),
-                stats.rangeIndex(),
-                stats.sizes(),
-                stats.transactions(),
-                stats.unfinishedDrops());
     }
 }

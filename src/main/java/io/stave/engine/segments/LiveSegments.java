@@ -1,5 +1,6 @@
 package io.stave.engine.segments;
 
+import io.stave.SegmentStats;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.lock.Mutex;
 import java.util.ArrayList;
@@ -160,5 +161,9 @@ public final class LiveSegments {
     /** The segments that a merge has replaced and that still have readers. */
     public List<Segment> replaced() {
         return state.replaced;
+    }
+
+    public List<SegmentStats> stats() {
+        return list().stream().map(Segment::stats).toList();
     }
 }

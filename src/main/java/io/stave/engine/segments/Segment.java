@@ -397,14 +397,22 @@ public final class Segment implements SegmentSource {
     }
 
     public SegmentStats stats() {
+        return stats(0, 0);
+    }
+
+    /** Returns the statistics once another {@code garbage} bytes are dead, of which {@code expired} have expired. */
+    public SegmentStats stats(long garbage, long expired) {
+        long live = liveBytes();
+        long lost = Math.min(garbage, Math.max(0, live));
+        long dead = deadBytes() + lost;
         return new SegmentStats(
                 id,
                 name,
                 state == State.SEALED ? SegmentStats.State.SEALED : SegmentStats.State.ACTIVE,
                 length(),
-                liveBytes(),
-                deadBytes(),
-                Math.min(expiredBytes(), deadBytes()),
+                live - lost,
+                dead,
+                Math.min(expiredBytes() + expired, dead),
                 tombstoneBytes(),
                 damaged(),
                 minSequence(),

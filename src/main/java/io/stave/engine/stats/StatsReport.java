@@ -10,6 +10,7 @@ import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.lock.Platform;
 import io.stave.engine.merge.Merger;
 import io.stave.engine.query.Queries;
+import io.stave.engine.query.snapshot.Snapshots;
 import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.PinnedFiles;
@@ -22,14 +23,6 @@ import java.util.function.Supplier;
 
 /** Assembles {@link Stats} from the store's components. */
 public final class StatsReport {
-
-    private static final Stats.Blobs NO_BLOBS = new Stats.Blobs(0, 0, 0);
-    private static final Stats.Commits NO_COMMITS = new Stats.Commits(0, Distribution.NONE, Distribution.NONE);
-    private static final Stats.Merges NO_MERGES = new Stats.Merges(0, false, 0, 0);
-    private static final Stats.Snapshots NO_SNAPSHOTS = new Stats.Snapshots(0, 0, 0);
-    private static final Stats.RangeIndex NO_INDEX = new Stats.RangeIndex(0, 0);
-    private static final Stats.Sizes NO_SIZES = new Stats.Sizes(0, 0);
-    private static final Stats.BackPressure NO_PRESSURE = new Stats.BackPressure(0, 0);
 
     private final long opened = Platform.nanoTime();
     private final Counters counters;
@@ -46,15 +39,19 @@ public final class StatsReport {
     /** Returns the statistics of a writable store. */
     public Stats of(Storage store, WriteQueue writeQueue, Merger merger, Queries queries, MergeController controller) {
         PinnedFiles pinned = store.pinnedFiles;
-        return of(
-                store.reading.keydir(),
-                store.segments,
-                pinned.segmentBytes(segment -> true)
-                        + merger.undeletedBytes()
-                        + queries.snapshots().delayedBytes(),
-                store.liveBlobs.stats(pinned.blobBytes() + queries.snapshots().delayedBlobBytes()),
+        Snapshots snapshots = queries.snapshots();
+        KeyDirectory keydir = store.reading.keydir();
+        List<SegmentStats> list = store.segments.stats();
+        long pinnedBytes = pinned.segmentBytes(segment -> true) + merger.undeletedBytes() + snapshots.delayedBytes();
+        return new Stats(
+                Platform.now(),
+                Platform.nanoTime() - opened,
+                keydir.count(),
                 writeQueue.lastSequence(),
-                writeQueue.asyncBytes(),
+                space(store.segments, list, pinnedBytes),
+                store.liveBlobs.stats(pinned.blobBytes() + snapshots.delayedBlobBytes()),
+                new Stats.Keydir(keydir.bytes(), keydir.load()),
+                operations(writeQueue.asyncBytes()),
                 new Stats.Commits(
                         counters.bytesWritten.get(),
                         counters.groupRecords.distribution(),
@@ -64,75 +61,54 @@ public final class StatsReport {
                         merger.running(),
                         counters.mergeBytesRead.get(),
                         counters.mergeBytesWritten.get(),
-                        merger.slowestDeletionNanos()),
-                queries.snapshots().stats(),
+                        store.sizing.deletions().slowestNanos()),
+                snapshots.stats(),
+                new Stats.BackPressure(controller.lastWaitNanos(), controller.totalWaitNanos()),
+                list,
+                recovery.get(),
                 queries.indexStats(),
                 queries.sizeStats(),
-                queries.snapshots().transactionStats(counters.transactions),
-                new Stats.BackPressure(controller.lastWaitNanos(), controller.totalWaitNanos()),
-                store.reads.drops());
+                snapshots.transactionStats(counters.transactions),
+                store.reads.drops().list().size());
     }
 
-    /** Returns the statistics of a read-only store. */
-    public Stats of(KeyDirectory keydir, LiveSegments segments, long version, Drops drops) {
-        return of(
-                keydir,
-                segments,
-                0,
-                NO_BLOBS,
-                version,
-                0,
-                NO_COMMITS,
-                NO_MERGES,
-                NO_SNAPSHOTS,
-                NO_INDEX,
-                NO_SIZES,
-                counters.transactions.stats(0, 0),
-                NO_PRESSURE,
-                drops);
-    }
-
-    private Stats of(
+    /** Returns the statistics of a read-only store, without {@code absentKeys} of those in its keydir. */
+    public Stats of(
             KeyDirectory keydir,
             LiveSegments segments,
-            long pinnedBySnapshots,
-            Stats.Blobs blobs,
-            long lastVersion,
-            long asyncBytes,
-            Stats.Commits commits,
-            Stats.Merges merges,
-            Stats.Snapshots snapshots,
-            Stats.RangeIndex index,
-            Stats.Sizes sizes,
-            Stats.Transactions transactions,
-            Stats.BackPressure backPressure,
-            Drops drops) {
-        List<SegmentStats> list = segments.list().stream().map(Segment::stats).toList();
+            long version,
+            Drops drops,
+            List<SegmentStats> list,
+            long absentKeys) {
         return new Stats(
                 Platform.now(),
                 Platform.nanoTime() - opened,
-                keydir.count(),
-                lastVersion,
-                space(segments, list, pinnedBySnapshots),
-                blobs,
+                keydir.count() - absentKeys,
+                version,
+                space(segments, list, 0),
+                new Stats.Blobs(0, 0, 0),
                 new Stats.Keydir(keydir.bytes(), keydir.load()),
-                new Stats.Operations(
-                        counters.puts.get(),
-                        counters.deletes.get(),
-                        counters.batches.get(),
-                        counters.hits.sum(),
-                        counters.misses.sum(),
-                        asyncBytes),
-                commits,
-                merges,
-                snapshots,
-                backPressure,
+                operations(0),
+                new Stats.Commits(0, Distribution.NONE, Distribution.NONE),
+                new Stats.Merges(0, false, 0, 0),
+                new Stats.Snapshots(0, 0, 0),
+                new Stats.BackPressure(0, 0),
                 list,
                 recovery.get(),
-                index,
-                sizes,
-                transactions,
+                new Stats.RangeIndex(0, 0),
+                new Stats.Sizes(0, 0),
+                counters.transactions.stats(0, 0),
                 drops.list().size());
+    }
+
+    private Stats.Operations operations(long asyncBytes) {
+        return new Stats.Operations(
+                counters.puts.get(),
+                counters.deletes.get(),
+                counters.batches.get(),
+                counters.hits.sum(),
+                counters.misses.sum(),
+                asyncBytes);
     }
 
     private Stats.Space space(LiveSegments segments, List<SegmentStats> list, long pinnedBySnapshots) {
