@@ -2,9 +2,6 @@ package io.stave;
 
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
-import io.stave.engine.transaction.OpenTransaction;
-import io.stave.engine.transaction.RetryLoop;
-import io.stave.engine.transaction.TransactionAttempt;
 import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.io.InputStream;
@@ -611,11 +608,7 @@ public interface Stave extends StaveReader {
      */
     default <R extends @Nullable Object> R transaction(Function<Transaction, R> function, WriteOptions options) {
         Objects.requireNonNull(function, "function");
-        return RetryLoop.transaction(
-                this,
-                options,
-                attempt -> function.apply(new Transaction(
-                        this, attempt, attempt::write, attempt::deleteRange, attempt::dropRange, attempt::hasPassed)));
+        return Engine.transaction(this, options, attempt -> function.apply(new Transaction(this, attempt)));
     }
 
     /**
@@ -673,14 +666,7 @@ public interface Stave extends StaveReader {
      * @since 0.8
      */
     default TransactionHandle begin(Isolation isolation) {
-        OpenTransaction open = OpenTransaction.begin(this, Objects.requireNonNull(isolation, "isolation"));
-        TransactionAttempt attempt = open.attempt();
-        return new TransactionHandle(
-                new Transaction(
-                        this, attempt, attempt::write, attempt::deleteRange, attempt::dropRange, attempt::hasPassed),
-                open::commit,
-                open::rollback,
-                open::isOpen);
+        return new TransactionHandle(this, Engine.begin(this, Objects.requireNonNull(isolation, "isolation")));
     }
 
     // ------------------------------------------------------------------------------------- asynchronous writes

@@ -1,9 +1,9 @@
 package io.stave;
 
+import io.stave.internal.Attempt;
 import io.stave.internal.Bounds;
 import java.time.Instant;
 import java.util.Objects;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,45 +94,14 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
      */
     public static final long UNCOMMITTED_VERSION = Long.MAX_VALUE;
 
-    /** Buffers a put, or a delete if the value is null. */
-    interface Writes {
-        void write(byte[] key, byte @Nullable [] value, WriteOptions options);
-    }
-
-    /** Buffers a delete of each key in a range, and returns their number. */
-    interface RangeDeletes {
-        long deleteRange(byte @Nullable [] from, byte @Nullable [] to);
-    }
-
-    /** Buffers a drop. */
-    interface RangeDrops {
-        void dropRange(byte @Nullable [] from, byte @Nullable [] to);
-    }
-
     private final Stave store;
     private final ReadView reads;
-    private final Writes writes;
-    private final RangeDeletes rangeDeletes;
-    private final RangeDrops drops;
-    private final Predicate<Instant> passed;
+    private final Attempt<ReadView, WriteOptions> attempt;
 
-    Transaction(
-            Stave store,
-            ReadView reads,
-            Writes writes,
-            RangeDeletes rangeDeletes,
-            RangeDrops drops,
-            Predicate<Instant> passed) {
-        this.drops = drops;
-        this.passed = passed;
+    Transaction(Stave store, Attempt<ReadView, WriteOptions> attempt) {
         this.store = store;
-        this.reads = reads;
-        this.writes = writes;
-        this.rangeDeletes = rangeDeletes;
-    }
-
-    Transaction(Transaction other) {
-        this(other.store, other.reads, other.writes, other.rangeDeletes, other.drops, other.passed);
+        this.reads = attempt.reads();
+        this.attempt = attempt;
     }
 
     /**
@@ -268,7 +237,7 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
      *     chosen for the transaction as a whole
      */
     public void put(byte[] key, byte[] value, WriteOptions options) {
-        writes.write(key, Objects.requireNonNull(value, "a value is never null: delete removes a key"), options);
+        attempt.write(key, Objects.requireNonNull(value, "a value is never null: delete removes a key"), options);
     }
 
     /** Sets the value of a key, without an expiry. */
@@ -298,7 +267,7 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
 
     /** Removes a key when the transaction commits. This does not count as a read of the key. */
     public void delete(byte[] key) {
-        writes.write(key, null, WriteOptions.defaults());
+        attempt.write(key, null, WriteOptions.defaults());
     }
 
     /** Removes a key of a key space, as {@link #delete(byte[])} does. */
@@ -364,7 +333,7 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
      * @since 0.8
      */
     public void dropRange(byte @Nullable [] from, byte @Nullable [] to) {
-        drops.dropRange(from, to);
+        attempt.dropRange(from, to);
     }
 
     /**
@@ -386,7 +355,7 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
     }
 
     long deleteRange(byte @Nullable [] from, byte @Nullable [] to) {
-        return rangeDeletes.deleteRange(from, to);
+        return attempt.deleteRange(from, to);
     }
 
     private <K> byte[] storeKey(TypedStave<K, ?> typed, K key) {
@@ -405,6 +374,6 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
     }
 
     boolean hasPassed(Instant expiry) {
-        return passed.test(expiry);
+        return attempt.hasPassed(expiry);
     }
 }

@@ -1,8 +1,7 @@
 package io.stave;
 
+import io.stave.internal.Attempt;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link Transaction} that its caller commits or rolls back. Obtained from {@link Stave#begin()}.
@@ -42,20 +41,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TransactionHandle extends Transaction implements AutoCloseable {
 
-    /** Commits with a durability, or with the store's if that is null. */
-    interface Commit {
-        long commit(@Nullable Durability durability);
-    }
+    private final Attempt.Handle<ReadView, WriteOptions> handle;
 
-    private final Commit commit;
-    private final Runnable rollback;
-    private final BooleanSupplier open;
-
-    TransactionHandle(Transaction operations, Commit commit, Runnable rollback, BooleanSupplier open) {
-        super(operations);
-        this.commit = commit;
-        this.rollback = rollback;
-        this.open = open;
+    TransactionHandle(Stave store, Attempt.Handle<ReadView, WriteOptions> handle) {
+        super(store, handle.attempt());
+        this.handle = handle;
     }
 
     /**
@@ -64,7 +54,7 @@ public final class TransactionHandle extends Transaction implements AutoCloseabl
      * @return the version of the last write, or {@link Stave#NO_VERSION} if there was none
      */
     public long commit() {
-        return commit.commit(null);
+        return handle.commit(WriteOptions.defaults());
     }
 
     /**
@@ -80,17 +70,17 @@ public final class TransactionHandle extends Transaction implements AutoCloseabl
      * @throws IllegalStateException if the transaction has already ended
      */
     public long commit(Durability durability) {
-        return commit.commit(Objects.requireNonNull(durability, "durability"));
+        return handle.commit(WriteOptions.defaults().durability(Objects.requireNonNull(durability, "durability")));
     }
 
     /** Discards the writes and ends the transaction. Does nothing once a commit has begun, or if it has ended. */
     public void rollback() {
-        rollback.run();
+        handle.rollback();
     }
 
     /** {@return whether neither a commit nor a rollback has been called} */
     public boolean isOpen() {
-        return open.getAsBoolean();
+        return handle.isOpen();
     }
 
     /** The same as {@link #rollback}. */

@@ -18,7 +18,9 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.stave.engine.Engine;
 import io.stave.engine.Maintenance;
+import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.WritePath;
 import io.stave.engine.events.JfrEvents;
 import io.stave.engine.io.RealDirectory;
@@ -105,6 +107,7 @@ class ArchitectureTest {
         layers.ensureAllClassesAreContainedInArchitecture().check(classes);
 
         forbid(API.and(not(STAVE)), ENGINE);
+        forbid(STAVE, ENGINE.and(not(belongToAnyOf(Engine.class, ReadOnlyEngine.class))));
     }
 
     /** The one exception is {@code Stave}, which creates the engine and its transactions. */

@@ -8,10 +8,12 @@ import io.stave.Changes;
 import io.stave.CheckpointOptions;
 import io.stave.CheckpointReport;
 import io.stave.Durability;
+import io.stave.Isolation;
 import io.stave.MergePlan;
 import io.stave.MergeReport;
 import io.stave.Options;
 import io.stave.PendingUpload;
+import io.stave.ReadView;
 import io.stave.RecoveryReport;
 import io.stave.Snapshot;
 import io.stave.Stats;
@@ -40,6 +42,7 @@ import io.stave.engine.lock.StackGuard;
 import io.stave.engine.read.PointReads;
 import io.stave.engine.spi.SelectiveCheckpoints;
 import io.stave.engine.storage.Storage;
+import io.stave.engine.transaction.OpenTransaction;
 import io.stave.engine.transaction.RetryLoop;
 import io.stave.engine.transaction.TransactionContext;
 import io.stave.engine.transaction.TurnQueue;
@@ -47,6 +50,7 @@ import io.stave.engine.write.PutExpiry;
 import io.stave.engine.write.Write;
 import io.stave.engine.write.Write.Condition;
 import io.stave.engine.write.WriteRequest;
+import io.stave.internal.Attempt;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -57,6 +61,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -134,6 +139,17 @@ public final class Engine extends AbstractStoreReader
     public static CheckpointReport restore(Path checkpoint, Path directory) {
         StackGuard.ensureRoom();
         return Restore.run(checkpoint, directory);
+    }
+
+    /** Implements {@link Stave#transaction(Function, WriteOptions)}, also for an application's implementation. */
+    public static <R extends @Nullable Object> R transaction(
+            Stave store, WriteOptions options, Function<Attempt<ReadView, WriteOptions>, R> function) {
+        return RetryLoop.transaction(store, options, function);
+    }
+
+    /** Implements {@link Stave#begin(Isolation)}. */
+    public static Attempt.Handle<ReadView, WriteOptions> begin(Stave store, Isolation isolation) {
+        return OpenTransaction.begin(store, isolation);
     }
 
     private static StaveException cannotOpen(StoreDirectory directory, IOException cause) {

@@ -1,22 +1,22 @@
 package io.stave.engine.transaction;
 
-import io.stave.Durability;
 import io.stave.Isolation;
+import io.stave.ReadView;
 import io.stave.Stave;
 import io.stave.TransactionConflictException;
 import io.stave.WriteOptions;
 import io.stave.engine.common.TransactionCounters;
 import io.stave.engine.events.JfrEvents;
 import io.stave.engine.lock.StackGuard;
+import io.stave.internal.Attempt;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The life cycle of a {@link io.stave.TransactionHandle}: a single {@link TransactionAttempt} on a
  * {@link SnapshotBackend}. Until its commit it holds only a snapshot, and no claim, watch or thread-local. So an idle
  * one delays no other call, and the snapshot's leak detection frees a forgotten one.
  */
-public final class OpenTransaction {
+public final class OpenTransaction implements Attempt.Handle<ReadView, WriteOptions> {
 
     private final TransactionContext context;
     private final SnapshotBackend backend;
@@ -41,16 +41,18 @@ public final class OpenTransaction {
         return new OpenTransaction(engine.transactions(), isolation);
     }
 
-    public TransactionAttempt attempt() {
+    @Override
+    public Attempt<ReadView, WriteOptions> attempt() {
         return attempt;
     }
 
+    @Override
     public boolean isOpen() {
         return open.get();
     }
 
-    /** Returns the version of the last write, or 0. A null durability stands for the store's. */
-    public long commit(@Nullable Durability durability) {
+    @Override
+    public long commit(WriteOptions options) {
         StackGuard.ensureRoom();
         if (!open.compareAndSet(true, false)) {
             throw new IllegalStateException(TransactionAttempt.HANDLE_ENDED);
@@ -60,7 +62,7 @@ public final class OpenTransaction {
         try (attempt) {
             backend.ensureOpen();
             attempt.checkSize();
-            if (!attempt.writes().isEmpty() && !write(durability)) {
+            if (!attempt.writes().isEmpty() && !write(options)) {
                 counters.conflicts.increment();
                 throw conflict();
             }
@@ -71,10 +73,7 @@ public final class OpenTransaction {
         }
     }
 
-    private boolean write(@Nullable Durability durability) {
-        WriteOptions options = durability == null
-                ? WriteOptions.defaults()
-                : WriteOptions.defaults().durability(durability);
+    private boolean write(WriteOptions options) {
         Object jfrEvent = JfrEvents.beginTransaction();
         // A function on this thread cannot go on before this commit ends, so the commit shares its ticket.
         TurnQueue.Turn turn = context.turns().newTurn(context.store(), RetryLoop.currentTurn());
@@ -102,6 +101,7 @@ public final class OpenTransaction {
                 null);
     }
 
+    @Override
     public void rollback() {
         if (isOpen()) {
             StackGuard.ensureRoom();

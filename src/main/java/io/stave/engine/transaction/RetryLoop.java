@@ -1,5 +1,6 @@
 package io.stave.engine.transaction;
 
+import io.stave.ReadView;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.Transaction;
@@ -12,6 +13,7 @@ import io.stave.engine.lock.Interrupts;
 import io.stave.engine.lock.Platform;
 import io.stave.engine.lock.StackGuard;
 import io.stave.engine.write.DirectWriteGuard;
+import io.stave.internal.Attempt;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
@@ -69,7 +71,7 @@ public final class RetryLoop {
 
     /** Implements {@link Stave#transaction(Function, WriteOptions)}. */
     public static <R extends @Nullable Object> R transaction(
-            Stave store, WriteOptions options, Function<TransactionAttempt, R> function) {
+            Stave store, WriteOptions options, Function<Attempt<ReadView, WriteOptions>, R> function) {
         if (options.timeToLive() != null || options.expiry() != null || options.keepExpiry()) {
             throw new IllegalArgumentException("expiry applies to a single put: pass it to Transaction.put instead");
         }

@@ -14,6 +14,7 @@ import io.stave.engine.lock.StackGuard;
 import io.stave.engine.read.ValueChannel;
 import io.stave.engine.read.VersionedValue;
 import io.stave.engine.write.ReadSet;
+import io.stave.internal.Attempt;
 import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * One run of the function of a transaction or update, or the whole life of a handle: what it has read, and its buffered
  * writes. {@link Transaction} wraps it.
  */
-public final class TransactionAttempt implements ReadView, AutoCloseable {
+final class TransactionAttempt implements Attempt<ReadView, WriteOptions>, ReadView, AutoCloseable {
 
     static final String HANDLE_ENDED = "the transaction has ended: it was committed or rolled back";
 
@@ -62,6 +63,11 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
     TransactionAttempt(Backend backend, @Nullable Thread owner) {
         this.owner = owner;
         this.backend = backend;
+    }
+
+    @Override
+    public ReadView reads() {
+        return this;
     }
 
     @Override
@@ -143,7 +149,7 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
         return new TransactionRange(this, engine, bounds);
     }
 
-    /** Buffers a put, or a delete if the value is null. */
+    @Override
     public void write(byte[] key, byte @Nullable [] value, WriteOptions options) {
         check(key);
         if (value != null && value.length > Stave.MAX_VALUE_LENGTH) {
@@ -179,12 +185,12 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
                 : options.keepExpiry(false);
     }
 
-    /** Whether the store's clock has reached this expiry. */
+    @Override
     public boolean hasPassed(Instant expiry) {
         return !expiry.isAfter(Instant.ofEpochMilli(backend.clock().now()));
     }
 
-    /** Buffers a delete of each key in a range, or of none if they would not fit. Returns their number. */
+    @Override
     public long deleteRange(byte @Nullable [] from, byte @Nullable [] to) {
         StackGuard.ensureRoom();
         Bounds bounds = Bounds.between(from, to);
@@ -208,7 +214,7 @@ public final class TransactionAttempt implements ReadView, AutoCloseable {
         return keys.size();
     }
 
-    /** Buffers a drop, which reads nothing. */
+    @Override
     public void dropRange(byte @Nullable [] from, byte @Nullable [] to) {
         StackGuard.ensureRoom();
         ensureUsable();
