@@ -25,11 +25,15 @@ import io.stave.engine.StoreInternals;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.support.GateDirectory;
+import io.stave.internal.Statistic;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.lang.reflect.RecordComponent;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -38,6 +42,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -321,5 +326,29 @@ class StaveMetricsTest {
             assertTrue(samples.keySet().stream().noneMatch(name -> name.contains("reader")), samples::toString);
             assertEquals(List.of(), other.getMeters());
         }
+    }
+
+    @Test
+    void everyNumberOfTheStatisticsIsDeclaredAndInTheManual() throws IOException {
+        Set<String> documented = new HashSet<>();
+        for (String row : Files.readAllLines(Path.of("docs/OPERATIONS.md"))) {
+            String[] names = row.startsWith("| `") ? row.split("\\|")[1].split("`") : new String[0];
+            for (int i = 1; i < names.length; i += 2) {
+                documented.add(names[i].startsWith(".") ? names[1].split("\\.")[0] + names[i] : names[i]);
+            }
+        }
+        List<RecordComponent> numbers = Stream.concat(Stream.of(Stats.class), Stream.of(Stats.class.getClasses()))
+                .flatMap(type -> Stream.of(type.getRecordComponents()))
+                .filter(component -> component.getType().isPrimitive())
+                .toList();
+        List<String> withoutRow = new ArrayList<>();
+        for (RecordComponent number : numbers) {
+            Statistic declared = number.getAccessor().getAnnotation(Statistic.class);
+            assertNotNull(declared, number + " lacks @Statistic");
+            if (!documented.contains(declared.meter())) {
+                withoutRow.add(number.getName());
+            }
+        }
+        assertEquals(List.of("lastVersion"), withoutRow);
     }
 }

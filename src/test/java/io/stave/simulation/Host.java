@@ -47,6 +47,7 @@ final class Host implements StoreListener {
     private Options options = Options.defaults();
     private EngineSettings settings = EngineSettings.DEFAULT;
     private @Nullable Stave store;
+    private long volumeBytes;
     private boolean stopped;
     private boolean closing;
     private boolean powerFails;
@@ -61,7 +62,8 @@ final class Host implements StoreListener {
 
     Host(Simulation run) {
         this.run = run;
-        this.disk.capacity(run.configuration.volumeBytes());
+        this.volumeBytes = run.configuration.volumeBytes();
+        this.disk.capacity(volumeBytes);
         if (run.configuration.windows()) {
             disk.windowsRules();
         }
@@ -147,7 +149,7 @@ final class Host implements StoreListener {
     void crowd(Dice dice) {
         int left = dice.upTo(200_000) - 1;
         run.log("another program leaves " + left + " bytes free");
-        disk.capacity(Math.min(run.configuration.volumeBytes(), disk.used() + left));
+        disk.capacity(Math.min(volumeBytes, disk.used() + left));
         crowded = true;
         disruptions++;
     }
@@ -166,7 +168,7 @@ final class Host implements StoreListener {
     /** Ends all faults. */
     void heal() {
         disk.heal();
-        disk.capacity(run.configuration.volumeBytes());
+        disk.capacity(volumeBytes);
         process.survive();
         powerFails &= process.isDead();
     }
@@ -182,7 +184,7 @@ final class Host implements StoreListener {
     }
 
     boolean isSpaceAmple() {
-        return run.configuration.volumeBytes() == Configuration.LARGE_VOLUME && !crowded;
+        return volumeBytes == Configuration.LARGE_VOLUME && !crowded;
     }
 
     boolean needsRestart() {
@@ -346,6 +348,12 @@ final class Host implements StoreListener {
         damaged = false;
     }
 
+    /** Enlarges the disk if files have outgrown it on one without a limit. */
+    void makeRoomFor(SimulatedDirectory files) {
+        volumeBytes = Math.max(volumeBytes, files.used() + run.configuration.volumeBytes() / 4);
+        run.trace(() -> "the files take " + files.used() + " of " + volumeBytes + " bytes");
+    }
+
     /** Continues on other files, which the caller has entered into the history. */
     void replaceDisk(SimulatedDirectory files) {
         run.reader.close();
@@ -389,7 +397,7 @@ final class Host implements StoreListener {
         }
         inDoubt.clear();
         disruptions += crowded ? 1 : 0;
-        crowded &= disk.used() + disk.free() < run.configuration.volumeBytes();
+        crowded &= disk.used() + disk.free() < volumeBytes;
     }
 
     /** Ends all threads, whatever state the run is in. */

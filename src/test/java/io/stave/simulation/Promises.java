@@ -54,7 +54,10 @@ final class Promises {
 
     /** Whether no fault and no lack of space can have kept the store from its work. */
     private boolean isUnhindered() {
-        return run.host.isUndisturbed() && run.host.isSpaceAmple();
+        // Merges leave a segment in which one has met a damaged record, also after a restart.
+        boolean marked = run.includes(Operation.DAMAGE_RECORD)
+                && run.store().peekStats().segments().stream().anyMatch(SegmentStats::damaged);
+        return run.host.isUndisturbed() && run.host.isSpaceAmple() && !marked;
     }
 
     /** A count must equal a scan, even where the model allows several results. */

@@ -190,6 +190,7 @@ final class Repairs {
         }
         addExpired(files, state);
         run.history.restart(state);
+        run.host.makeRoomFor(files);
         run.host.replaceDisk(files);
         run.host.open(dice);
     }
@@ -227,7 +228,7 @@ final class Repairs {
                 delete(files, hint);
             }
             // Nothing can show that the end of the log is missing, unless a hint or the MANIFEST describes it.
-            if (dice.oneIn(5) && !Disks.list(files, hint).isEmpty()) {
+            if (dice.oneIn(5) && !Disks.list(files, hint).isEmpty() && !(losesManifest && hasDamagedCache(hint))) {
                 delete(files, segment);
             } else {
                 flipInRecord(files, segment, dice);

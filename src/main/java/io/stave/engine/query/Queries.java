@@ -9,7 +9,7 @@ import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.keydir.TableMemory;
 import io.stave.engine.log.GroupRecords;
-import io.stave.engine.query.range.BulkFill;
+import io.stave.engine.query.range.IndexFiller;
 import io.stave.engine.query.range.LiveKeys;
 import io.stave.engine.query.range.SavedRanges;
 import io.stave.engine.query.range.SortedViews;
@@ -33,7 +33,7 @@ public final class Queries implements PublicationListener {
     private final ReadPath reads;
     private final Snapshots snapshots;
     private final RangeIndex index;
-    private final BulkFill bulkFill;
+    private final IndexFiller filler;
     private final KeydirOrigin origin;
     private final SpaceSizes sizes;
     private final SortedViews views;
@@ -49,10 +49,10 @@ public final class Queries implements PublicationListener {
         this.origin = new KeydirOrigin(store.load);
         this.sizes = new SpaceSizes(publication.lock(), store.reads, store.clock, memory, origin);
         this.views = new SortedViews(store.reads::segments, store.directory, store.settings);
-        this.bulkFill = new BulkFill(index, store.settings);
+        this.filler = new IndexFiller(store, index);
         Timeline timeline = new Timeline(publication::published, store.clock::now);
         this.keys =
-                new LiveKeys(store.reads, store.events, timeline, store.settings.index(), views, bulkFill, this::size);
+                new LiveKeys(store.reads, store.events, timeline, store.settings.index(), views, filler, this::size);
         this.savedRanges = new SavedRanges(keys, store.segments);
     }
 
@@ -83,7 +83,7 @@ public final class Queries implements PublicationListener {
     }
 
     public Stats.RangeIndex indexStats() {
-        return new Stats.RangeIndex(index.bytes(), index.limit());
+        return new Stats.RangeIndex(index.bytes(), index.memory().limit());
     }
 
     public Stats.Sizes sizeStats() {
@@ -105,7 +105,7 @@ public final class Queries implements PublicationListener {
 
     /** Ends all snapshots, and frees the range index and the counts. */
     public void close() {
-        bulkFill.close();
+        filler.close();
         snapshots.close();
         index.close();
         sizes.close();

@@ -15,8 +15,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the keys of a range from the leaves of the {@link RangeIndex}. At the first gap that it may not fill, or a leaf
- * that is too new for its reader, it continues in the segments for the rest of the range.
+ * Reads the keys of a range from the leaves of the {@link RangeIndex}. At the first gap, or a leaf that is too new for
+ * its reader, it continues in the segments for the rest of the range.
  */
 public final class IndexedKeys extends CandidateKeys implements ReadAhead.KnownLocations {
 
@@ -40,8 +40,10 @@ public final class IndexedKeys extends CandidateKeys implements ReadAhead.KnownL
     private @Nullable Leaf leaf;
     private long stamp;
 
-    /** Whether the scan has started outside all leaves. */
-    private boolean inGap;
+    /** Whether the scan has met a gap that earlier scans have earned a fill for. */
+    private boolean reportsGap;
+
+    private int unreportedKeys;
 
     // The positions in the leaf that remain: from the next one up to the end, which is exclusive.
     private int next;
@@ -81,14 +83,20 @@ public final class IndexedKeys extends CandidateKeys implements ReadAhead.KnownL
                 long start = index.pacer().now();
                 NoInline.run(IndexedKeys::openSegments, this);
                 boolean found = Objects.requireNonNull(merged).next();
-                long nanos = index.pacer().missed(start);
-                if (inGap) {
-                    store.missed(remaining, nanos);
+                index.pacer().missed(start);
+                if (reportsGap) {
+                    store.missed(remaining);
                 }
                 return found;
             }
         }
-        return merged.next();
+        boolean found = merged.next();
+        if (found && reportsGap && ++unreportedKeys == index.fillKeys()) { // so a long scan is indexed as a whole
+            unreportedKeys = 0;
+            StackGuard.ensureRoom();
+            store.missed(Objects.requireNonNull(rest).startAt(merged.key().clone()));
+        }
+        return found;
     }
 
     private void openSegments() throws IOException {
@@ -119,13 +127,10 @@ public final class IndexedKeys extends CandidateKeys implements ReadAhead.KnownL
         index.scanned(time);
         stamp = index.stamp();
         Leaf found = index.find(start, descending);
-        if (found == null && store.fill(start, descending)) {
-            stamp = index.stamp();
-            found = index.find(start, descending);
-        } else if (found != null && leaf == null) {
+        if (found != null && leaf == null) {
             index.pacer().hit();
         }
-        inGap = found == null && leaf == null;
+        reportsGap = found == null && index.pacer().mayFill();
         if (found == null
                 || found.validity().removedAt() > sequence
                 || found.validity().notBefore() > time) {

@@ -2,7 +2,6 @@ package io.stave.engine.query.range;
 
 import io.stave.CorruptionException;
 import io.stave.Entry;
-import io.stave.StaveException;
 import io.stave.StoreIOException;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.IndexSettings;
@@ -48,9 +47,7 @@ public final class LiveKeys implements RangeSource {
     private volatile Cache cache;
 
     /** Null for a read-only store, whose refresh does not learn the keys that have changed. */
-    private final @Nullable RangeIndex index;
-
-    private final @Nullable BulkFill bulk;
+    private final @Nullable IndexFiller filler;
 
     private final ToLongFunction<Bounds> sizes;
 
@@ -67,10 +64,9 @@ public final class LiveKeys implements RangeSource {
             Timeline timeline,
             IndexSettings settings,
             SortedViews views,
-            @Nullable BulkFill bulk,
+            @Nullable IndexFiller filler,
             ToLongFunction<Bounds> sizes) {
-        this.bulk = bulk;
-        this.index = bulk == null ? null : bulk.index();
+        this.filler = filler;
         this.sizes = sizes;
         this.reads = reads;
         this.events = events;
@@ -105,7 +101,9 @@ public final class LiveKeys implements RangeSource {
     /** Reads the range index as far as it is right for this sequence and clock time, and then {@code segments}. */
     public CandidateKeys indexed(Bounds bounds, long sequence, long time, IndexedKeys.Segments segments)
             throws IOException {
-        return index == null ? segments.open(bounds) : new IndexedKeys(index, this, bounds, sequence, time, segments);
+        return filler == null
+                ? segments.open(bounds)
+                : new IndexedKeys(filler.index(), this, bounds, sequence, time, segments);
     }
 
     private MergedKeys merge(Bounds bounds, Set<String> damaged) throws IOException {
@@ -160,18 +158,6 @@ public final class LiveKeys implements RangeSource {
         }
     }
 
-    /** Fills the gap in the range index that begins at this bound, if that is due. Returns false if it was not. */
-    boolean fill(byte @Nullable [] bound, boolean descending) {
-        try (RangeIndex.Fill fill = Objects.requireNonNull(index).beginFill(bound, descending)) {
-            if (fill != null) {
-                fill.install(readLeaves(fill, descending));
-            }
-            return fill != null;
-        } catch (IOException | StaveException e) {
-            return false; // the scan meets the failure itself, if it concerns its own range
-        }
-    }
-
     /** Reads the first leaves of a fill's gap. */
     List<Leaf> readLeaves(RangeIndex.Fill fill, boolean descending) throws IOException {
         Bounds gap = new Bounds(fill.from(), fill.to(), descending);
@@ -183,11 +169,9 @@ public final class LiveKeys implements RangeSource {
         return leaves;
     }
 
-    /** Records that a scan has found no leaf, and has spent this long on seeks instead. */
-    void missed(Bounds scan, long nanos) {
-        if (bulk != null) {
-            bulk.missed(scan, nanos, this);
-        }
+    /** Records that the rest of a scan starts in a gap of the range index. */
+    void missed(Bounds scan) {
+        Objects.requireNonNull(filler).missed(scan, this);
     }
 
     private boolean isInKeydir(byte[] key, Location at) {

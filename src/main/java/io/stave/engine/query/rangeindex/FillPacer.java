@@ -4,7 +4,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Decides when a scan may fill leaves. Fills may take a third of the time that scans spend seeking in segments, and the
+ * Decides when leaves may be filled. Fills may take a third of the time that scans spend seeking in segments, and the
  * time that the index saves them. So a range that is scanned once pays little, a hot one is indexed after a few scans,
  * and a large one faster and faster. Thread-safe; a race only shifts a fill.
  */
@@ -14,6 +14,9 @@ public final class FillPacer {
 
     /** A fill that displaces other leaves may gain nothing, so it counts this many times. */
     private static final int EVICTION_FACTOR = 16;
+
+    /** A bulk fill counts 1/N, so it may take 32 times as long as the misses. */
+    private static final int BULK_DIVISOR = 32 * MISS_SHARE;
 
     /** Limits how long fills can go on at once, for example after a scan that had to sort a segment. */
     private static final long MAX_CREDIT_NANOS = 500_000;
@@ -27,7 +30,15 @@ public final class FillPacer {
     /** The typical time to the first key of a scan in the segments. */
     private volatile long missNanos;
 
-    FillPacer(LongSupplier clock) {
+    private final int bulkMisses;
+    private final AtomicLong misses = new AtomicLong();
+
+    // The largest size of the index before a fill, and the number of misses at which that is forgotten. Filler only.
+    private long peakBytes;
+    private long peakEnds;
+
+    FillPacer(LongSupplier clock, int bulkMisses) {
+        this.bulkMisses = bulkMisses;
         this.clock = clock;
     }
 
@@ -35,12 +46,12 @@ public final class FillPacer {
         return clock.getAsLong();
     }
 
-    /** Records a seek in the segments that began at {@code start}, and returns the time that counts. */
-    public long missed(long start) {
+    /** Records a seek in the segments that began at {@code start}. */
+    public void missed(long start) {
         long nanos = Math.min(now() - start, MAX_CREDIT_NANOS);
         missNanos = missNanos - missNanos / 8 + nanos / 8;
         earn(1 + nanos / MISS_SHARE);
-        return nanos;
+        misses.incrementAndGet();
     }
 
     /** Records a scan that began in a leaf. */
@@ -54,12 +65,28 @@ public final class FillPacer {
         }
     }
 
-    boolean mayFill() {
+    public boolean mayFill() {
         return credit.get() > 0;
     }
 
-    void filled(long start, boolean evicted) {
-        long nanos = Math.min(now() - start, Math.max(MAX_CREDIT_NANOS, MAX_MISSES_PER_FILL * missNanos));
-        credit.addAndGet(-nanos * (evicted ? EVICTION_FACTOR : 1));
+    /**
+     * Whether an index of this size may be filled in bulk. One that has shrunk may not, since a range that has to be
+     * filled again and again gains nothing. It gets another chance each time the number of misses has doubled.
+     */
+    public boolean allowsBulk(long bytes) {
+        long count = misses.get();
+        if (count >= peakEnds) {
+            peakEnds = 2 * count;
+            peakBytes = 0;
+        }
+        peakBytes = Math.max(peakBytes, bytes);
+        return count >= bulkMisses && bytes == peakBytes;
+    }
+
+    /** Charges for a fill that began at {@code start}. */
+    public void filled(long start, boolean evicted, boolean bulk) {
+        long nanos = (now() - start) / (bulk ? BULK_DIVISOR : 1);
+        long limit = Math.max(MAX_CREDIT_NANOS, MAX_MISSES_PER_FILL * missNanos);
+        credit.addAndGet(-Math.min(nanos, limit) * (evicted ? EVICTION_FACTOR : 1));
     }
 }

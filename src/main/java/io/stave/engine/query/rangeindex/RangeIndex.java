@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The keys of the ranges that are scanned often, in {@link Leaf leaves} that cover disjoint intervals. A scan that
- * starts in a leaf costs one seek. In a gap it merges the segments, and now and then fills leaves ({@link FillPacer}).
+ * starts in a leaf costs one seek. In a gap it merges the segments, and now and then has leaves filled
+ * ({@link FillPacer}).
  *
  * <p>A leaf must never lack a key that a read can see. So:
  *
@@ -47,9 +48,6 @@ public final class RangeIndex implements IndexMemory.User {
     private static final int MAX_FILL_CHANGES = 4096;
     private static final int MAX_FILL_CHANGE_BYTES = 256 << 10;
     private static final int MAX_FILL_KEYS = 512;
-
-    /** Installing this many holds the lock for about 100 µs. */
-    private static final int BULK_LEAVES = 48;
 
     private static final int LOCK_SPINS = 200;
 
@@ -94,7 +92,7 @@ public final class RangeIndex implements IndexMemory.User {
         this.leafKeys = settings.leafKeys();
         this.keepsLocations = settings.locations();
         this.leaves = new LeafMap(lock, memory, leafKeys);
-        this.pacer = new FillPacer(settings.clock());
+        this.pacer = new FillPacer(settings.clock(), settings.fillMisses());
     }
 
     public FillPacer pacer() {
@@ -107,8 +105,8 @@ public final class RangeIndex implements IndexMemory.User {
         return leaves.bytes();
     }
 
-    public long limit() {
-        return memory.limit();
+    public IndexMemory memory() {
+        return memory;
     }
 
     // ---- scans
@@ -212,57 +210,20 @@ public final class RangeIndex implements IndexMemory.User {
 
     // ---- fills
 
-    /** Starts to fill the gap in which {@link #find} found no leaf. Returns null if that is not due or not possible. */
-    public @Nullable Fill beginFill(byte @Nullable [] bound, boolean before) {
-        if (closed || fill != null || !pacer.mayFill()) {
-            return null;
-        }
-        long start = pacer.now();
-        boolean evicts = !memory.hasRoom();
-        if ((evicts && !memory.evict()) || !tryLock()) {
-            pacer.filled(start, evicts);
-            return null;
-        }
+    /** The number of keys that a fill reads, unless it is a bulk fill. */
+    public int fillKeys() {
+        return leafKeys + leafKeys / 2;
+    }
+
+    /** Starts to fill the gap in which {@link #find} found no leaf. Returns null if there is none any more. */
+    public @Nullable Fill beginFill(byte @Nullable [] bound, boolean before, int wantedLeaves) {
+        lock.lock();
         try {
-            if (closed || fill != null || find(bound, before) != null) {
+            if (closed || fill != null || leaves.find(bound, before) != null) {
                 return null;
             }
             byte[] from = before ? leaves.gapStart(bound) : Objects.requireNonNull(bound);
-            Fill started = new Fill(from, before ? bound : leaves.gapEnd(from), 1, start, evicts);
-            fill = started;
-            return started;
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    /** Whether there is memory for leaves that no scan has asked for. */
-    public boolean hasSpareRoom() {
-        return !closed && memory.hasSpareRoom();
-    }
-
-    /** Returns the first key from {@code from} on that no leaf covers, or null if there is none below {@code end}. */
-    public byte @Nullable [] nextGap(byte[] from, byte[] end) {
-        byte[] at = from;
-        while (at != null && Bounds.compare(at, end) < 0) {
-            Leaf leaf = leaves.find(at, false);
-            if (leaf == null) {
-                return at;
-            }
-            at = leaf.to();
-        }
-        return null;
-    }
-
-    /** Starts to fill many leaves of a gap, whatever the pacer says. Returns null if that is not possible just now. */
-    public @Nullable Fill beginBulkFill(byte[] from, byte[] end) {
-        lock.lock();
-        try {
-            if (closed || fill != null || leaves.find(from, false) != null) {
-                return null;
-            }
-            byte[] gapEnd = leaves.gapEnd(from);
-            Fill started = new Fill(from, Bounds.compare(gapEnd, end) < 0 ? gapEnd : end, BULK_LEAVES, 0, false);
+            Fill started = new Fill(from, before ? bound : leaves.gapEnd(from), wantedLeaves);
             fill = started;
             return started;
         } finally {
@@ -275,8 +236,6 @@ public final class RangeIndex implements IndexMemory.User {
         private final byte[] from;
         private final byte @Nullable [] to;
         private final int wantedLeaves;
-        private final long start;
-        private final boolean evicted;
 
         /** The writes to the gap since the fill began. Guarded by the lock. */
         private final List<KeyChange> changes = new ArrayList<>();
@@ -284,12 +243,10 @@ public final class RangeIndex implements IndexMemory.User {
         private int changeBytes;
         private boolean missedChanges;
 
-        private Fill(byte[] from, byte @Nullable [] to, int wantedLeaves, long start, boolean evicted) {
+        private Fill(byte[] from, byte @Nullable [] to, int wantedLeaves) {
             this.wantedLeaves = wantedLeaves;
             this.from = from;
             this.to = to;
-            this.start = start;
-            this.evicted = evicted;
         }
 
         public byte[] from() {
@@ -304,13 +261,9 @@ public final class RangeIndex implements IndexMemory.User {
             return wantedLeaves;
         }
 
-        private boolean isBulk() {
-            return wantedLeaves > 1;
-        }
-
-        /** How many keys to read for each. That leaves room for inserts, for a scan's own after it is split. */
+        /** How many keys to read for each. That leaves room for inserts, for a single leaf after it is split. */
         public int wantedKeys() {
-            return isBulk() ? leafKeys - leafKeys / 4 : leafKeys + leafKeys / 2;
+            return wantedLeaves > 1 ? leafKeys - leafKeys / 4 : fillKeys();
         }
 
         private void record(KeyChange change) {
@@ -323,11 +276,7 @@ public final class RangeIndex implements IndexMemory.User {
 
         /** Installs leaves of some part of the gap, which was scanned after the fill began. */
         public void install(List<Leaf> scanned) {
-            if (isBulk()) {
-                lock.lock();
-            } else if (!tryLock()) {
-                return;
-            }
+            lock.lock();
             try {
                 for (Leaf each : scanned) {
                     Leaf leaf = closed || missedChanges ? null : catchUp(each);
@@ -359,9 +308,6 @@ public final class RangeIndex implements IndexMemory.User {
         @Override
         public void close() {
             fill = null;
-            if (!isBulk()) {
-                pacer.filled(start, evicted);
-            }
         }
     }
 

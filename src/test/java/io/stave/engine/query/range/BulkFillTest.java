@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each seek appears to take half a millisecond. A scan's own fills cover a twentieth of the table at most. */
+/** Each seek appears to take half a millisecond. Fills of single leaves cover a twentieth of the table at most. */
 class BulkFillTest {
 
     private static final int KEYS = 150_000;
@@ -36,13 +36,11 @@ class BulkFillTest {
     private final Random random = new Random(1);
     private final TreeSet<Integer> expected = new TreeSet<>();
 
-    private Stave open(long limit) throws IOException {
+    private Stave open(EngineSettings settings, long limit) throws IOException {
         AtomicLong time = new AtomicLong();
         IndexSettings index = new IndexSettings(new IndexMemory(limit), 8, () -> time.addAndGet(500_000));
         Stave store = Engine.open(
-                RealDirectory.open(path),
-                Options.defaults().durability(Durability.OS),
-                EngineSettings.DEFAULT.withIndex(index));
+                RealDirectory.open(path), Options.defaults().durability(Durability.OS), settings.withIndex(index));
         Batch batch = new Batch();
         for (int key = 0; key < 2 * KEYS; key += 2) {
             batch.put(table(store), key, "");
@@ -67,12 +65,13 @@ class BulkFillTest {
 
     @Test
     void tableThatScansKeepMissingIsIndexedBesideWrites() throws IOException {
-        try (Stave store = open(64 << 20)) {
+        try (Stave store = open(EngineSettings.DEFAULT, 64 << 20)) {
             scan(store, IndexSettings.DEFAULT.fillMisses() - 1);
-            long ownFills = store.stats().rangeIndex().bytes();
+            long singleFills = store.stats().rangeIndex().bytes();
 
             scan(store, IndexSettings.DEFAULT.fillMisses());
             Background.await(() -> {
+                scan(store, 1);
                 int key = random.nextInt(2 * KEYS);
                 if (expected.add(key)) {
                     table(store).put(key, "");
@@ -80,7 +79,7 @@ class BulkFillTest {
                     expected.remove(key);
                     table(store).delete(key);
                 }
-                return store.stats().rangeIndex().bytes() > 5 * ownFills;
+                return store.stats().rangeIndex().bytes() > 5 * singleFills;
             });
 
             List<Integer> found = new ArrayList<>();
@@ -92,7 +91,7 @@ class BulkFillTest {
     /** What precedes a key's first zero byte may be a key space, but here it is one of thousands of customers. */
     @Test
     void tableWithAZeroByteInsideItsKeysIsIndexed() throws IOException {
-        try (Stave store = open(64 << 20)) {
+        try (Stave store = open(EngineSettings.INLINE, 64 << 20)) {
             Batch batch = new Batch();
             for (int order = 0; order < KEYS; order++) {
                 batch.put(Codec.STRING.encode("customer" + order / 10 + "\0" + order % 10), new byte[0]);
@@ -105,21 +104,21 @@ class BulkFillTest {
             for (int i = 1; i < IndexSettings.DEFAULT.fillMisses(); i++) {
                 page.run();
             }
-            long ownFills = store.stats().rangeIndex().bytes();
+            long singleFills = store.stats().rangeIndex().bytes();
 
             for (int i = 0; i < IndexSettings.DEFAULT.fillMisses(); i++) {
                 page.run();
             }
-            Background.await(() -> store.stats().rangeIndex().bytes() > 5 * ownFills);
+            assertTrue(store.stats().rangeIndex().bytes() > 5 * singleFills);
         }
     }
 
     @Test
-    void passStopsBelowTheLimit() throws IOException {
+    void bulkFillStopsBelowTheLimit() throws IOException {
         long limit = 1 << 20;
-        try (Stave store = open(limit)) {
+        try (Stave store = open(EngineSettings.INLINE, limit)) {
             scan(store, 2 * IndexSettings.DEFAULT.fillMisses());
-            Background.await(() -> store.stats().rangeIndex().bytes() > limit / 4 * 3);
+            assertTrue(store.stats().rangeIndex().bytes() > limit / 4 * 3);
             scan(store, 100);
             assertTrue(store.stats().rangeIndex().bytes() <= limit);
         }

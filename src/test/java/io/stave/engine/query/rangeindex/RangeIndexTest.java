@@ -157,6 +157,11 @@ class RangeIndexTest {
         return frame.getMethodName().equals("publishEach");
     }
 
+    private static boolean isFilling() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals("readLeaves")));
+    }
+
     private static IntStream manyNewKeys() {
         return IntStream.range(END, END + 40_000);
     }
@@ -173,11 +178,29 @@ class RangeIndexTest {
             gate.awaitArrivals(1);
             assertTrue(store.contains(key(105)));
             assertEquals(List.of(100, 105, 130), keys(store, 100, 140));
+        } finally {
+            gate.open();
+        }
+        writer.join();
+    }
+
+    @Test
+    void scanInAGapDoesNotWaitForAWriter() throws Exception {
+        store.close();
+        directory = new GateDirectory(RealDirectory.create(path.resolve("threaded")));
+        store = filled(directory, TestIndex.eager(false, memory));
+        Batch batch = new Batch();
+        manyNewKeys().forEach(number -> batch.put(key(number), new byte[0]));
+        Gate gate = holdPublication();
+        Background<?> writer = Background.start(() -> store.apply(batch));
+        try {
+            gate.awaitArrivals(1);
             index(store, 5000, 5100);
         } finally {
             gate.open();
         }
         writer.join();
+        Background.await(() -> indexBytes(store) > 0);
     }
 
     @Test
@@ -213,7 +236,7 @@ class RangeIndexTest {
     @Test
     void fillCatchesUpWithTheWritesDuringItsScan() throws Exception {
         assertEquals(List.of(9000), keys(store, 9000, 9010));
-        Gate gate = directory.hold(FileOp.READ, name -> name.equals(HintFile.name(1)));
+        Gate gate = directory.hold(FileOp.READ, name -> name.equals(HintFile.name(1)) && isFilling());
         Background<?> scan = Background.run(() -> keys(store, 100, 140));
         try {
             gate.awaitArrivals(1);
