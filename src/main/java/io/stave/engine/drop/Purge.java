@@ -18,11 +18,12 @@ import org.jspecify.annotations.Nullable;
  * reads each key once, and they end together. A {@link Pass} takes the steps. Not thread-safe.
  *
  * <pre>
- *   silent and large ──▶ RELEASE ──▶ merges delete dead segments ──┐
- *   otherwise ─────────────────────────────────────────────────────┴──▶ TOMBSTONES ──▶ FINISHED
+ *   silent ────▶ RELEASE ──▶ REMAINDER ──▶ FINISHED
+ *                   ▲ no room                 ▲
+ *   followed ──▶ TOMBSTONES ──────────────────┘
  * </pre>
  *
- * A purge whose tombstones do not fit on the disk goes back to {@code RELEASE}.
+ * A silent purge of a single step skips the release, and writes its tombstones at once.
  */
 final class Purge {
 
@@ -35,7 +36,9 @@ final class Purge {
     enum Phase {
         /** The walk removes the keys from the keydir, which turns their records into garbage. */
         RELEASE,
-        /** The walk writes a tombstone for each key that still has a put on disk. */
+        /** Merges remove released puts, and the walk writes tombstones for those that remain. */
+        REMAINDER,
+        /** The walk writes a tombstone for each key. */
         TOMBSTONES,
         FINISHED
     }
@@ -84,7 +87,6 @@ final class Purge {
     private Withheld withheld = Withheld.NONE;
 
     private long releasedKeys;
-    private boolean released;
     private long releasedAt;
 
     /** The step that waits for merges, if any. */
@@ -154,9 +156,8 @@ final class Purge {
     void released(HiddenKeys step, long now) {
         releasedKeys += step.count();
         if (advance(step) && next == null) {
-            phase = Phase.TOMBSTONES;
+            phase = Phase.REMAINDER;
             next = done;
-            released = true;
             releasedAt = now;
             shrankAt = now;
         }
@@ -212,7 +213,7 @@ final class Purge {
     }
 
     boolean isReleased() {
-        return released;
+        return phase == Phase.REMAINDER;
     }
 
     // ---- waiting
