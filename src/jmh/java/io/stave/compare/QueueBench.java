@@ -135,9 +135,9 @@ final class QueueBench {
             if (head == null) {
                 return null;
             }
-            tx.delete(waiting, head.key());
+            tx.on(waiting).delete(head.key());
             if (leases) {
-                tx.put(leased, head.key(), head.value());
+                tx.on(leased).put(head.key(), head.value());
             }
             return head.key();
         });
@@ -145,10 +145,10 @@ final class QueueBench {
 
     private void complete(int job) {
         store.runInTransaction(tx -> {
-            if (tx.get(leased, job) == null) {
+            if (tx.on(leased).get(job) == null) {
                 throw new IllegalStateException("job " + job + " has lost its lease");
             }
-            tx.delete(leased, job);
+            tx.on(leased).delete(job);
         });
     }
 }

@@ -1,5 +1,6 @@
 package io.stave.compare.report;
 
+import java.util.Comparator;
 import static io.stave.compare.report.Text.enumerate;
 import static io.stave.compare.report.Text.paragraph;
 
@@ -31,7 +32,8 @@ final class PageText {
     /** Names the releases and machines, and the results that the described method does not apply to. */
     private static String origin(List<Comparison> comparisons) {
         List<String> releases = distinct(comparisons, one -> one.fact("release")).stream()
-                .sorted()
+.sorted(Comparator.comparing(release -> release.replaceAll("\\b(\\d)\\b", "0$1"))) // 0.9 before 0.10
+
                 .toList();
         List<String> unchecked = distinct(
                 comparisons.stream().filter(PageText::lacksCompilingShare).toList(),

@@ -11,7 +11,8 @@ import java.util.function.LongSupplier;
  * @param clock times seeks and fills, in nanoseconds. If it stands still, every scan but the first fills leaves
  * @param fillMisses the number of scans that must miss the index before it is filled in bulk
  * @param viewSeeks the fixed cost of building the sorted view, in seeks
- * @param deadEntries the number of entries that a stretch of dead keys must cost a scan to be remembered
+ * @param deadEntries the number of entries that a stretch of dead keys must cost a scan to be remembered. The ranges of
+ *     drops and of the summary always are
  * @param locations whether leaves remember where their records are
  */
 public record IndexSettings(

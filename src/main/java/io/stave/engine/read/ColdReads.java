@@ -107,12 +107,6 @@ final class ColdReads {
         return stripe()[HISTORY] != 0;
     }
 
-    /** Whether the calling thread still checks every record, or has had misses that may return. */
-    boolean mayHaveMisses() {
-        int[] stripe = stripe();
-        return (stripe[HISTORY] | stripe[CHECKS_LEFT] | stripe[ALERT_SAMPLES_LEFT]) != 0;
-    }
-
     /** Whether a range should be read from the file. The caller is inside the reader epoch. */
     boolean isCold(Mapping mapping, int offset, int length) {
         int[] stripe = stripe();

@@ -65,15 +65,15 @@ final class OverlappedReads {
         return INSTANCES.get();
     }
 
-    /** Returns how many keys it has covered. Stops short of the last stage if {@code entries} is null. */
-    int warm(
+    /** Fills {@code entries} for the first keys. */
+    void read(
             ReadPath path,
             ReaderEpoch epoch,
             ColdReads cold,
             List<byte[]> keys,
             @Nullable KnownLocations known,
-            @Nullable Entry @Nullable [] entries) {
-        int count = Math.min(keys.size(), PREFETCH_BATCH);
+            @Nullable Entry[] entries) {
+        int count = entries.length;
         int learned = 0;
         int slot = epoch.enter();
         try {
@@ -83,18 +83,16 @@ final class OverlappedReads {
             for (int rest = unknown; rest != 0; rest &= rest - 1) {
                 sum += view.keydir().prefetch(highs[Integer.numberOfTrailingZeros(rest)]);
             }
-            // A record that is only touched gets a second read, which would spoil the sampling of cold ones.
-            boolean touchAll = !cold.mayHaveMisses();
             int cached = 0;
-            for (int i = 0; i < count && (touchAll || entries != null) && !cold.recentlyCold(); i++) {
+            for (int i = 0; i < count && !cold.recentlyCold(); i++) {
                 if (segments[i] == null && view.find(highs[i], lows[i], KeyBytes.of(keys.get(i)), locations[i])) {
                     segments[i] = view.segmentOf(locations[i]);
                 }
-                cached = addIfCached(cold, i, cached, touchAll);
+                cached = addIfCached(cold, i, cached);
             }
             boolean trusted = !cold.recentlyCold(); // otherwise a touch may be a page fault
             touched = sum + MappedCopy.touch(buffers, starts, ends, trusted ? cached : 0);
-            for (int i = 0; i < count && trusted && entries != null; i++) {
+            for (int i = 0; i < count && trusted; i++) {
                 entries[i] = read(keys.get(i), segments[i], locations[i]);
                 learned |= entries[i] == null ? 0 : unknown & (1 << i);
             }
@@ -108,7 +106,6 @@ final class OverlappedReads {
         if (known != null && learned != 0) {
             known.learn(locations, learned);
         }
-        return count;
     }
 
     /** Sets the segments of the keys whose locations are known. Hashes the other keys, and returns a bit for each. */
@@ -130,10 +127,10 @@ final class OverlappedReads {
     }
 
     /** Adds the record of key number {@code i} to the cached ones or else drops it, and returns their number. */
-    private int addIfCached(ColdReads cold, int i, int cached, boolean touchAll) {
+    private int addIfCached(ColdReads cold, int i, int cached) {
         Segment segment = segments[i];
         Location at = locations[i];
-        if (segment == null || !(touchAll || isReadEarly(segment, at))) {
+        if (segment == null || !isReadEarly(segment, at)) {
             return cached;
         }
         Mapping mapping = segment.mapping();

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Locates keys that are about to be read, and overlaps the waits for their records: for the disk ({@link #fetch}), or
- * for main memory ({@link #warm}). Thread-safe.
+ * for main memory ({@link #read}). Thread-safe.
  *
  * <p>Neither affects a result. Each key is looked up again when its turn comes, and the fetched bytes are used only if
  * it still has the same location. Only {@link #read} returns entries, and its caller must check that they are current.
@@ -60,7 +60,7 @@ public final class ReadAhead {
         return new Window(keys, this::fetch, true);
     }
 
-    /** Fetches the next records while reads are cold, and warms them otherwise. Not thread-safe. */
+    /** Fetches the next records while reads are cold, and may read cached ones otherwise. Not thread-safe. */
     public final class Window {
         private final List<byte[]> keys;
         private final Function<List<byte[]>, List<@Nullable Extent>> fetcher;
@@ -68,7 +68,7 @@ public final class ReadAhead {
         private final boolean reads;
 
         // The cached records of the keys before this position.
-        private int warmed;
+        private int readUntil;
         private @Nullable Entry[] entries = {};
 
         private Window(List<byte[]> keys, Function<List<byte[]>, List<@Nullable Extent>> fetcher, boolean reads) {
@@ -85,17 +85,16 @@ public final class ReadAhead {
             if (fetched.hasNext()) {
                 return fetched.next();
             }
-            if (index >= warmed) {
-                List<byte[]> rest = keys.subList(index, keys.size());
-                entries = reads ? read(rest, null) : new Entry[warm(rest)];
-                warmed = index + entries.length;
+            if (reads && index >= readUntil) {
+                entries = read(keys.subList(index, keys.size()), null);
+                readUntil = index + entries.length;
             }
             return null;
         }
 
         /** Returns the entry that was read ahead for the key that the window has just advanced to, or null. */
         public @Nullable Entry entry(int index) {
-            return index < warmed ? entries[entries.length - (warmed - index)] : null;
+            return index < readUntil ? entries[entries.length - (readUntil - index)] : null;
         }
     }
 
@@ -136,11 +135,6 @@ public final class ReadAhead {
         return byKey;
     }
 
-    /** Loads the keydir slots and the records of the first few keys into the CPU cache, and returns how many. */
-    public int warm(List<byte[]> keys) {
-        return keys.size() == 1 ? 1 : OverlappedReads.ofThread().warm(path, epoch, cold, keys, null, null);
-    }
-
     /** Remembers the locations of the keys that are passed to {@link #read}, by their position in its list. */
     public interface KnownLocations {
 
@@ -152,14 +146,14 @@ public final class ReadAhead {
     }
 
     /**
-     * Like {@link #warm}, and reads the records that are short and cached. Their entries may have expired, are not
+     * Reads the records of the first few keys, if they are short and cached. Their entries may have expired, are not
      * counted in the statistics, and share their arrays with {@code keys}.
      *
      * @return an element for each key that this covers, null unless its record was read
      */
     public @Nullable Entry[] read(List<byte[]> keys, @Nullable KnownLocations known) {
         @Nullable Entry[] entries = new Entry[Math.min(keys.size(), ReadPath.PREFETCH_BATCH)];
-        int unused = OverlappedReads.ofThread().warm(path, epoch, cold, keys, known, entries);
+        OverlappedReads.ofThread().read(path, epoch, cold, keys, known, entries);
         return entries;
     }
 

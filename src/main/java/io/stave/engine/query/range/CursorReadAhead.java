@@ -69,9 +69,9 @@ final class CursorReadAhead {
         if (reads.isWorthwhile()) {
             window = reads.fetch(keys.peek((int) Math.min(windowSize(), ReadAhead.MAX_KEYS)));
             next = 0;
-        } else if (keys instanceof IndexedKeys indexed && keys.located() == null) {
+        } else if (keys instanceof IndexedKeys indexed && keys.isExact()) {
             List<byte[]> coming = keys.peek((int) Math.min(windowSize(), ReadPath.PREFETCH_BATCH));
-            early = keys.isExact() ? reads.read(coming, indexed) : new Entry[reads.warm(coming)];
+            early = reads.read(coming, indexed);
             nextEarly = 0;
         }
     }
