@@ -4,7 +4,6 @@ import io.stave.engine.backup.Checkpoints;
 import io.stave.engine.common.Worker;
 import io.stave.engine.image.ImageSaver;
 import io.stave.engine.image.TableWriter;
-import io.stave.engine.lock.Platform;
 import io.stave.engine.log.HintCheck;
 import io.stave.engine.merge.BackgroundMerge;
 import io.stave.engine.merge.CatchUp;
@@ -46,7 +45,7 @@ public final class Maintenance {
         this.writes = writes;
         Publication publication = storage.publication;
         long sequenceAtOpen = publication.published();
-        this.sweeper = new Sweeper(storage, writes.keydirUpdater, writes.queue, Platform::nanoTime);
+        this.sweeper = new Sweeper(storage, writes.keydirUpdater, writes.queue);
         this.imageSaver = new ImageSaver(
                 storage,
                 new TableWriter(storage, publication::published, writes::syncAndMark),

@@ -55,16 +55,15 @@ public final class StoreView implements AutoCloseable {
         try {
             return new StoreView(directory, ManifestFile.read(directory));
         } catch (NoSuchFileException e) {
-            boolean unfinished = directory.exists(StoreFiles.CHECKPOINT_UPDATE);
-            directory.close();
+            try (directory) {
+                StoreFiles.checkNoInterruptedCheckpoint(directory);
+            }
             throw new CorruptionException(
                     ManifestFile.NAME,
                     0,
                     "a manifest, since the directory contains segments",
                     "no file",
-                    unfinished
-                            ? StoreFiles.UNFINISHED_ADVICE
-                            : ManifestFile.advice(UserPath.asArgument(store, "STORE")));
+                    ManifestFile.advice(UserPath.asArgument(store, "STORE")));
         } catch (CorruptionException e) {
             directory.close();
             throw StoreCommand.withDirectory(e, store);

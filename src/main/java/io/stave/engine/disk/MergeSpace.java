@@ -1,7 +1,5 @@
 package io.stave.engine.disk;
 
-import io.stave.engine.format.hint.HintFile;
-import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
@@ -68,13 +66,8 @@ public final class MergeSpace {
         }
     }
 
-    /** The length of a segment plus that of its hint, if the hint is readable. */
     private long onDisk(Segment input) {
-        try (ReadableFile hint = directory.open(HintFile.name(input.id()))) {
-            return input.length() + hint.length();
-        } catch (IOException e) {
-            return input.length();
-        }
+        return input.length() + input.hint().fileLength(0);
     }
 
     /** Space for output, which other writers must leave free until it is written or closed, or the round ends. */

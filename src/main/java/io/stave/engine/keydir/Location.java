@@ -52,6 +52,12 @@ public final class Location {
         return (expires ? EXPIRY : 0) | (blob ? BLOB : 0);
     }
 
+    public Location copy() {
+        Location copy = new Location();
+        copy.set(segment, pack(offset, length, flags));
+        return copy;
+    }
+
     /** Sets this location from a segment and a word produced by {@link #pack}. */
     public void set(int newSegment, long packed) {
         segment = newSegment;

@@ -4,14 +4,12 @@ import io.stave.engine.common.NanoClock;
 import io.stave.engine.common.Worker;
 import io.stave.engine.disk.DeletionTimes;
 import io.stave.engine.format.hint.HintFile;
-import io.stave.engine.io.ReadableFile;
 import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.ObsoleteFiles;
 import io.stave.engine.segments.PinnedFiles;
 import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.storage.Storage;
-import java.io.IOException;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -112,7 +110,7 @@ public final class InputDeleter {
 
     private void delete(Segment input) {
         input.hint().close();
-        long hintBytes = DeletionTimes.counts(input.length()) ? hintLength(input) : 0;
+        long hintBytes = DeletionTimes.counts(input.length()) ? input.hint().fileLength(0) : 0;
         long started = clock.nanos();
         if (obsoleteFiles.delete(input.name())) {
             long between = clock.nanos();
@@ -121,14 +119,6 @@ public final class InputDeleter {
             if (times.add(input.length(), between - started, hintBytes, clock.nanos() - between)) {
                 warn(times);
             }
-        }
-    }
-
-    private long hintLength(Segment input) {
-        try (ReadableFile hint = store.directory.open(HintFile.name(input.id()))) {
-            return hint.length();
-        } catch (IOException e) {
-            return 0;
         }
     }
 

@@ -318,7 +318,7 @@ public final class Merger {
         while (!selected.isEmpty()) {
             ensureOpen();
             boolean compress = inputs.compression().compresses();
-            try (RoundHeap heap = RoundHeap.acquire(store, selected, compress, () -> isUrgent(priority));
+            try (RoundHeap heap = RoundHeap.acquire(selected, compress, () -> isUrgent(priority));
                     MergeController.Round pace =
                             controller.begin(selected, priority, () -> heap.isAwaited() || awaited())) {
                 RoundEncoding encoding = exceeded

@@ -2,12 +2,8 @@ package io.stave.engine.merge;
 
 import io.stave.engine.common.SharedHeap;
 import io.stave.engine.disk.MergeSpace;
-import io.stave.engine.format.hint.HintFile;
-import io.stave.engine.io.ReadableFile;
 import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.Segment;
-import io.stave.engine.storage.Storage;
-import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -47,26 +43,19 @@ final class RoundHeap implements AutoCloseable {
      *
      * @param urgent whether a caller or a writer is waiting for the round. It throws if the round is cancelled
      */
-    static RoundHeap acquire(Storage store, List<Segment> inputs, boolean compress, BooleanSupplier urgent) {
+    static RoundHeap acquire(List<Segment> inputs, boolean compress, BooleanSupplier urgent) {
         long entries = 0;
         for (int i = 0; i < inputs.size() && entries < MergeJob.MAX_BATCH_BYTES; i++) {
-            entries += maxEntryBytes(store, inputs.get(i));
+            entries += maxEntryBytes(inputs.get(i));
         }
         long batch = HEAP_PER_ENTRY_BYTE * Math.min(entries, MergeJob.MAX_BATCH_BYTES);
         return new RoundHeap(batch + BUFFER_BYTES + (compress ? COMPRESSION_BYTES : 0), urgent);
     }
 
-    /** An entry is about as long as its record without the value. */
-    private static long maxEntryBytes(Storage store, Segment input) {
+    /** An entry is about as long as its record without the value. A few are not worth a system call. */
+    private static long maxEntryBytes(Segment input) {
         long records = MergeSpace.maxBytesToCopy(input);
-        if (records < BUFFER_BYTES) {
-            return records; // not worth a system call
-        }
-        try (ReadableFile hint = store.directory.open(HintFile.name(input.id()))) {
-            return Math.min(records, hint.length());
-        } catch (IOException e) {
-            return records;
-        }
+        return records < BUFFER_BYTES ? records : Math.min(records, input.hint().fileLength(records));
     }
 
     /** Records that the round is not stalled. */

@@ -13,6 +13,7 @@ import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.storage.Storage;
 import io.stave.engine.write.KeydirUpdater;
@@ -22,7 +23,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,7 +60,6 @@ public final class Sweeper {
     private final Storage store;
     private final KeydirUpdater keydirUpdater;
     private final WriteQueue queue;
-    private final LongSupplier nanos;
 
     private final Mutex sweeping = new Mutex(LockRank.JOB_STEP);
     private volatile boolean closed;
@@ -72,12 +71,11 @@ public final class Sweeper {
     @GuardedBy("sweeping")
     private long unsealedPause;
 
-    public Sweeper(Storage store, KeydirUpdater keydirUpdater, WriteQueue queue, LongSupplier nanos) {
+    public Sweeper(Storage store, KeydirUpdater keydirUpdater, WriteQueue queue) {
         this.queue = queue;
         this.store = store;
         this.keydirUpdater = keydirUpdater;
-        this.nanos = nanos;
-        this.unsealedSwept = nanos.getAsLong();
+        this.unsealedSwept = Platform.nanoTime();
     }
 
     /**
@@ -105,14 +103,14 @@ public final class Sweeper {
 
     @GuardedBy("sweeping")
     private void sweepUnsealed(List<Segment> unsealed, long now) {
-        long began = nanos.getAsLong();
+        long began = Platform.nanoTime();
         if (began - unsealedSwept < unsealedPause) {
             return;
         }
         for (Segment segment : unsealed) {
             if (segment.earliestExpiry() <= now) {
                 sweep(segment, now);
-                unsealedSwept = nanos.getAsLong();
+                unsealedSwept = Platform.nanoTime();
                 unsealedPause = Math.max(UNSEALED_NANOS, UNSEALED_SHARE * (unsealedSwept - began));
             }
         }
@@ -144,7 +142,7 @@ public final class Sweeper {
     @GuardedBy("sweeping")
     private long next(long now) {
         long next = Segment.NO_EXPIRY;
-        long left = unsealedPause - (nanos.getAsLong() - unsealedSwept);
+        long left = unsealedPause - (Platform.nanoTime() - unsealedSwept);
         long unsealedNext = left <= 0 ? now : now + 1 + TimeUnit.NANOSECONDS.toMillis(left);
         for (Segment segment : store.segments.list()) {
             if (segment.state() == Segment.State.SEALED) {
@@ -238,11 +236,8 @@ public final class Sweeper {
                     keydirUpdater.expire(entries.high(index), entries.low(index), key, current, sequence);
                     return;
                 }
-                byte[] bytes = new byte[key.length()];
-                key.copyTo(bytes);
-                Location at = new Location();
-                at.set(current.segment, Location.pack(current.offset, current.length, current.flags));
-                blobs.add(new ExpiredBlob(entries.high(index), entries.low(index), KeyBytes.of(bytes), at, sequence));
+                blobs.add(new ExpiredBlob(
+                        entries.high(index), entries.low(index), KeyBytes.of(entries.entry(index).key()), current.copy(), sequence));
                 if (blobs.size() == MAX_TOMBSTONES) {
                     writeTombstones();
                 }

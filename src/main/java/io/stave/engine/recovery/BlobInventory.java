@@ -108,11 +108,7 @@ public final class BlobInventory {
     /** Reads the records between two passes over the keydir, because writers wait while it visits their stripe. */
     private Map<Long, Reference> readReferences() {
         List<Location> locations = new ArrayList<>();
-        keydir.forEach(Location.BLOB, location -> {
-            Location copy = new Location();
-            copy.set(location.segment, Location.pack(location.offset, location.length, location.flags));
-            locations.add(copy);
-        });
+        keydir.forEach(Location.BLOB, location -> locations.add(location.copy()));
         RecordReader reader = new RecordReader();
         Map<Long, Reference> references = new HashMap<>();
         for (Location location : locations) {

@@ -7,8 +7,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Divides the stripes of the keydir among passes over the hints, so that a load needs at most 1.5 times the memory of
- * the live keys, plus {@link #ALLOWANCE}.
+ * Bounds the memory of a keydir load by reading the hints several times, each time for some of the stripes. A load then
+ * needs at most 1.5 times the memory of the live keys, plus {@link #ALLOWANCE}.
  *
  * <p>An unfinished stripe also holds deleted keys, and only the number of hint entries is known in advance. Unless they
  * all fit, the first pass loads a single stripe. Fingerprints are uniform, so it shows how many keys the others have,

@@ -14,7 +14,6 @@ import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.format.manifest.StoreSecret;
-import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.format.summary.Summary;
 import io.stave.engine.io.FileInUseException;
@@ -284,9 +283,7 @@ public final class Recovery {
         try {
             ManifestFile.install(directory, manifest);
         } catch (NoSpaceException e) {
-            long dropBytes =
-                    manifest.unfinishedDrops().stream().mapToLong(Drop::length).sum();
-            if (!reserve.shrinkForManifest(manifest.segments().size(), dropBytes)) {
+            if (!reserve.shrinkForManifest(manifest.segments().size(), ManifestEditor.dropBytes(manifest))) {
                 throw e;
             }
             ManifestFile.install(directory, manifest);

@@ -4,7 +4,6 @@ import io.stave.CorruptionException;
 import io.stave.engine.format.manifest.History;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
-import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.manifest.StoreSecret;
 import io.stave.engine.format.segment.CompressedRecords;
 import io.stave.engine.format.segment.Drop;
@@ -99,9 +98,7 @@ final class RebuildInspection {
      *     interrupted checkpoint, whose losses are unknown
      */
     static RepairPlan plan(StoreDirectory directory, String reason) throws IOException {
-        if (directory.exists(StoreFiles.CHECKPOINT_UPDATE) && !directory.exists(ManifestFile.NAME)) {
-            throw new CorruptionException(ManifestFile.NAME, 0, "a manifest", "no file", StoreFiles.UNFINISHED_ADVICE);
-        }
+        StoreFiles.checkNoInterruptedCheckpoint(directory);
         RepairPlan plan =
                 new RebuildInspection(directory, SegmentDiscovery.of(directory).withNewestList()).plan(reason);
         return plan.with(Losses.find(directory, plan, Set.of()));

@@ -303,7 +303,8 @@ public final class ManifestEditor {
         return DROP_COPIES * bytes - listed - Math.min(bytes, mergedDropBytes);
     }
 
-    private static long dropBytes(Manifest manifest) {
+    /** The space that a MANIFEST needs for its drops. */
+    public static long dropBytes(Manifest manifest) {
         return ManifestFile.lengthOfDrops(manifest.unfinishedDrops().size(), Drops.bytes(manifest.unfinishedDrops()));
     }
 

@@ -101,6 +101,15 @@ public final class SegmentHint {
         return pendingBytes.get();
     }
 
+    /** Returns the length of the file, or {@code otherwise} if it cannot be opened. */
+    public long fileLength(long otherwise) {
+        try (ReadableFile file = directory.open(HintFile.name(segment.id()))) {
+            return file.length();
+        } catch (IOException e) {
+            return otherwise;
+        }
+    }
+
     /** Accounts for the entries of appended records. */
     public void addPendingBytes(long bytes) {
         pendingBytes.addAndGet(bytes);

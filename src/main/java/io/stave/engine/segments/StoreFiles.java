@@ -37,7 +37,7 @@ public final class StoreFiles {
     public static final String QUARANTINE = "quarantine";
 
     /** For a directory with that marker and no MANIFEST. */
-    public static final String UNFINISHED_ADVICE = "This is a checkpoint that was interrupted, so it lacks data and a"
+    private static final String UNFINISHED_ADVICE = "This is a checkpoint that was interrupted, so it lacks data and a"
             + " repair cannot complete it. Take the checkpoint again, or use an earlier one.";
 
     /** Every file that a store may create, replace or delete is of one of these kinds. */
@@ -121,7 +121,7 @@ public final class StoreFiles {
                         0,
                         "a manifest, because the directory holds " + name,
                         "no file",
-                        names.contains(CHECKPOINT_UPDATE) || name.equals(CHECKPOINT)
+                        isInterruptedCheckpoint(directory) || name.equals(CHECKPOINT)
                                 ? UNFINISHED_ADVICE
                                 : ManifestFile.ADVICE);
             }
@@ -152,5 +152,16 @@ public final class StoreFiles {
                 || name.equals(OLD_KEYDIR)
                 || name.equals(CHECKPOINT)
                 || LEFTOVER.matcher(name).matches();
+    }
+
+    private static boolean isInterruptedCheckpoint(StoreDirectory directory) throws IOException {
+        return directory.exists(CHECKPOINT_UPDATE) && !directory.exists(ManifestFile.NAME);
+    }
+
+    /** Throws {@link CorruptionException} if the directory holds a first checkpoint that was not finished. */
+    public static void checkNoInterruptedCheckpoint(StoreDirectory directory) throws IOException {
+        if (isInterruptedCheckpoint(directory)) {
+            throw new CorruptionException(ManifestFile.NAME, 0, "a manifest", "no file", UNFINISHED_ADVICE);
+        }
     }
 }

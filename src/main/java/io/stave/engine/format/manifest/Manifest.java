@@ -75,30 +75,6 @@ public record Manifest(
         drops = drops == null ? null : List.copyOf(drops);
     }
 
-    /** Creates the manifest of a store that has never dropped a range. */
-    public Manifest(
-            StoreId storeId,
-            StoreSecret secret,
-            long generation,
-            long sequenceCeiling,
-            long segmentIdCeiling,
-            List<StoreId> origins,
-            List<ListedSegment> segments,
-            @Nullable RetentionState retention,
-            History history) {
-        this(
-                storeId,
-                secret,
-                generation,
-                sequenceCeiling,
-                segmentIdCeiling,
-                origins,
-                segments,
-                retention,
-                history,
-                null);
-    }
-
     /** Creates a manifest without retention state or history. */
     public Manifest(
             StoreId storeId,
@@ -128,18 +104,22 @@ public record Manifest(
 
     /** Returns the next generation, with a new sequence ceiling. */
     public Manifest withSequenceCeiling(long ceiling) {
-        return copy(generation + 1, ceiling, segmentIdCeiling, segments);
+        return copy(generation + 1, ceiling, segmentIdCeiling, segments, history);
     }
 
     /** Returns the next generation, with a new segment id ceiling. */
     public Manifest withSegmentIdCeiling(long ceiling) {
-        return copy(generation + 1, sequenceCeiling, ceiling, segments);
+        return copy(generation + 1, sequenceCeiling, ceiling, segments, history);
     }
 
     /** Returns the next generation, with exactly these segments. */
     public Manifest withSegments(List<ListedSegment> newSegments) {
-        return copy(generation + 1, sequenceCeiling, segmentIdCeiling, newSegments)
-                .withHistory(history.extendedTo(lastSealedSequence()));
+        return copy(
+                generation + 1,
+                sequenceCeiling,
+                segmentIdCeiling,
+                newSegments,
+                history.extendedTo(lastSealedSequence()));
     }
 
     /** Returns the next generation, with a segment added or its entry replaced. */
@@ -157,12 +137,12 @@ public record Manifest(
                         ? segment
                         : segment.withForced(lengths.get(segment.id())))
                 .toList();
-        return copy(generation, sequenceCeiling, segmentIdCeiling, changed);
+        return copy(generation, sequenceCeiling, segmentIdCeiling, changed, history);
     }
 
     /** Returns a copy of the same generation, with a new segment id ceiling. */
     public Manifest copyWithIdCeiling(long ceiling) {
-        return copy(generation, sequenceCeiling, ceiling, segments);
+        return copy(generation, sequenceCeiling, ceiling, segments, history);
     }
 
     /** Returns a copy of the same generation, with a new retention state. */
@@ -180,9 +160,10 @@ public record Manifest(
         return copy(retention, history, unfinished);
     }
 
-    private Manifest copy(long newGeneration, long maxSequence, long maxSegmentId, List<ListedSegment> listed) {
+    private Manifest copy(
+            long newGeneration, long maxSequence, long maxSegmentId, List<ListedSegment> listed, History epochs) {
         return new Manifest(
-                storeId, secret, newGeneration, maxSequence, maxSegmentId, origins, listed, retention, history, drops);
+                storeId, secret, newGeneration, maxSequence, maxSegmentId, origins, listed, retention, epochs, drops);
     }
 
     private Manifest copy(@Nullable RetentionState newRetention, History newHistory, @Nullable List<Drop> newDrops) {

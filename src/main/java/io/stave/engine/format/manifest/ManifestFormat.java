@@ -316,7 +316,8 @@ final class ManifestFormat {
                     others,
                     segments,
                     retention,
-                    history);
+                    history,
+                    null);
         } catch (IllegalArgumentException e) {
             throw invalid(name, BODY_OFFSET, e);
         }
